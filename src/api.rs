@@ -133,7 +133,7 @@ impl From<&Error> for ErrorBody {
 impl From<ErrorBody> for Error {
     fn from(body: ErrorBody) -> Error {
         let ErrorFields { kind, message, hint, .. } = body.error;
-        Error { kind: Kind::named(&kind), message, hint }
+        Error { hint, ..Error::new(Kind::named(&kind), message) }
     }
 }
 

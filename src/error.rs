@@ -3,6 +3,8 @@
 //! Every failure that a user or a program sees is an [`Error`]: a [`Kind`], one sentence, and a hint that says what to do.
 //! Scripts rely on the exit codes. The HTTP and gRPC codes are in the same table, so that no service invents its own.
 
+mod conversions;
+
 use std::fmt::Display;
 
 /// What went wrong, grouped by what the caller can do about it.
@@ -244,6 +246,8 @@ pub struct Error {
     pub message: String,
     /// What to try next, if there is something.
     pub hint: Option<String>,
+    /// Whether the file system has refused for lack of permission. That has no kind, because it has no exit code of its own.
+    pub is_denied: bool,
 }
 
 /// The result of everything that a user can request.
@@ -253,7 +257,7 @@ impl Error {
     /// A failure with the hint from its row.
     pub fn new(kind: Kind, message: impl Into<String>) -> Error {
         let hint = kind.row().hint;
-        Error { kind, message: message.into(), hint: (!hint.is_empty()).then(|| hint.to_owned()) }
+        Error { kind, message: message.into(), hint: (!hint.is_empty()).then(|| hint.to_owned()), is_denied: false }
     }
 
     /// The same failure with a more specific hint.

@@ -28,7 +28,7 @@ mod tables;
 pub(crate) mod versions;
 
 use crate::error::{Error, Kind, Result};
-use crate::node::{Node, errors};
+use crate::node::Node;
 use crate::registry::Registry;
 use crate::root::format::{self, CURRENT, Numbers};
 use crate::root::{Root, RootLock};
@@ -144,7 +144,7 @@ pub(crate) fn migrate_bucket(node: &Node, id: &BucketId) -> Result<()> {
 
 /// Migrate the part whose number is in the row `key`. `run` gets that number, and does the steps after it.
 fn migrate_rows(ledger: &Ledger, key: &[u8], what: &str, run: impl FnOnce(u32) -> Result<()>) -> Result<()> {
-    let row = ledger.local(key).map_err(errors::ledger)?;
+    let row = ledger.local(key)?;
     let format = row.and_then(|bytes| bytes.try_into().ok()).map_or(0, u32::from_be_bytes);
     format::expect_known(what, format)?;
     if format == CURRENT {

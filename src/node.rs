@@ -483,7 +483,7 @@ impl Node {
         let mut result = self.settle_within(Duration::ZERO);
         Versions::of(self).finish_command();
         for bucket in &self.open_buckets() {
-            result = result.and(bucket.fs.read().close().map_err(errors::fs));
+            result = result.and(bucket.fs.read().close().map_err(Error::from));
         }
         self.open.lock().clear();
         self.sealer.end();
@@ -501,7 +501,7 @@ impl Node {
     fn settle_within(&self, patience: Duration) -> Result<()> {
         let mut result = Ok(());
         for bucket in self.open_buckets() {
-            result = result.and(bucket.fs.read().record().map(drop).map_err(errors::fs));
+            result = result.and(bucket.fs.read().record().map(drop).map_err(Error::from));
         }
         result.and(self.seal_or_keep_within(patience))
     }

@@ -26,7 +26,7 @@ use crate::node::chain::marks::is_foreign;
 use crate::node::copies::Copies;
 use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use pass::Pass;
 use recorded::{expectation, symlink};
 use resume::Position;
@@ -85,7 +85,7 @@ pub(crate) fn run(
 
 fn place_on_disk(fs: &AnyBucket, path: &BucketPath) -> Result<BucketPath> {
     match fs {
-        AnyBucket::Sealed(encrypted) => encrypted.place_on_disk(path).map_err(errors::fs),
+        AnyBucket::Sealed(encrypted) => encrypted.place_on_disk(path).map_err(Error::from),
         _ => Ok(path.clone()),
     }
 }
@@ -187,7 +187,7 @@ impl Check<'_> {
             };
         }
         let entry = self.entry(path)?;
-        let found = self.fs.inspect(path).map_err(errors::fs)?;
+        let found = self.fs.inspect(path)?;
         if entry.is_none() && found.is_none() {
             let path = self.bucket.opened_path(path);
             let error = Error::new(Kind::FileMissing, format!("there is no {path} in {}", self.bucket.name));
@@ -207,7 +207,7 @@ impl Check<'_> {
 
     /// Compare the archive behind the bucket, if there is one, with its hash in the table.
     fn archive(&mut self) -> Result<ControlFlow<()>> {
-        for problem in self.fs.archive_problems().map_err(errors::fs)? {
+        for problem in self.fs.archive_problems()? {
             // Problems in the content of members appear when these are compared.
             if problem.path.is_some() {
                 continue;
@@ -219,7 +219,7 @@ impl Check<'_> {
                 return Ok(flow);
             }
         }
-        match self.fs.check_archive().map_err(errors::fs)? {
+        match self.fs.check_archive()? {
             None | Some(ArchiveCheck::Same) => Ok(ControlFlow::Continue(())),
             Some(ArchiveCheck::Differs { expected, found }) => {
                 let (expected, found) = (api::hex(&expected), api::hex(&found));
@@ -240,7 +240,7 @@ impl Check<'_> {
     }
 
     fn entry(&self, path: &BucketPath) -> Result<Option<Entry>> {
-        self.node.ledger().entry(&self.bucket.id, &tree_path(path)?).map_err(errors::ledger)
+        Ok(self.node.ledger().entry(&self.bucket.id, &tree_path(path)?)?)
     }
 
     /// Compare everything in the folder at `path`. Folders may be nested thousands of levels deep.
@@ -268,9 +268,9 @@ impl Check<'_> {
 
     /// Both sides of the folder at `path`; `None` for a folder that cannot be read, which is reported.
     fn level(&mut self, path: &BucketPath) -> Result<ControlFlow<(), Level>> {
-        let recorded = self.node.ledger().list(&self.bucket.id, &tree_path(path)?).map_err(errors::ledger)?;
+        let recorded = self.node.ledger().list(&self.bucket.id, &tree_path(path)?)?;
         let mut level = Level::new(path.clone());
-        if let Some(Found { kind: FoundKind::Directory, .. }) = self.fs.inspect(path).map_err(errors::fs)? {
+        if let Some(Found { kind: FoundKind::Directory, .. }) = self.fs.inspect(path)? {
             self.recognize(path);
             match self.fs.list(path) {
                 Err(error) if !path.is_root() && error.is_of_one() => {
@@ -279,7 +279,7 @@ impl Check<'_> {
                         ControlFlow::Break(()) => ControlFlow::Break(()),
                     });
                 }
-                found => level.found = found.map_err(errors::fs)?.into_iter().peekable(),
+                found => level.found = found?.into_iter().peekable(),
             }
         }
         level.recorded = recorded.unwrap_or_default().into_iter().peekable();
@@ -321,10 +321,10 @@ impl Check<'_> {
             Verdict::Ok | Verdict::Pending => (verdict, entry),
             _ => {
                 self.summary.bytes = read_before;
-                self.fs.drain().map_err(errors::fs)?;
+                self.fs.drain()?;
                 let entry = self.entry(path)?;
                 let was_awaited = Copies::of(self.node).is_awaited(&self.bucket.id, path)?;
-                let found = self.fs.inspect(path).map_err(errors::fs)?;
+                let found = self.fs.inspect(path)?;
                 let verdict = self.verdict(path, entry.as_ref(), found.as_ref(), None)?;
                 let is_changing = !matches!(verdict, Verdict::Ok) && self.has_changed(path, entry.as_ref())?;
                 if is_changing {
@@ -332,7 +332,7 @@ impl Check<'_> {
                 } else if self.keep_found(path, entry.as_ref(), &verdict)? {
                     let Some(entry) = self.entry(path)? else { return Ok(ControlFlow::Continue(false)) };
                     self.summary.bytes = read_before;
-                    return self.path(path, Some(entry), self.fs.inspect(path).map_err(errors::fs)?, None);
+                    return self.path(path, Some(entry), self.fs.inspect(path)?, None);
                 } else if let Some(edit) = self.new_edit(path, entry.as_ref())? {
                     (Verdict::Foreign, Some(edit))
                 } else {
@@ -349,9 +349,9 @@ impl Check<'_> {
 
     /// Whether a program has changed the path since the ledger had this entry. The two sides are not read at the same moment.
     fn has_changed(&self, path: &BucketPath, entry: Option<&Entry>) -> Result<bool> {
-        self.fs.drain().map_err(errors::fs)?;
+        self.fs.drain()?;
         match (entry, self.entry(path)?) {
-            (None, None) => Ok(self.fs.inspect(path).map_err(errors::fs)?.is_none()),
+            (None, None) => Ok(self.fs.inspect(path)?.is_none()),
             // Another check has just kept the same difference.
             (_, Some(now)) if is_foreign(&now) => Ok(false),
             (before, now) => Ok(before.map(|entry| entry.txid) != now.map(|entry| entry.txid)),
@@ -462,7 +462,7 @@ impl Check<'_> {
             Ok(true) => Ok(Verdict::Pending),
             Ok(false) => Ok(Verdict::Foreign),
             Err(error) if error.is_of_one() => Ok(cannot_read(&error)),
-            Err(error) => Err(errors::fs(error)),
+            Err(error) => Err(Error::from(error)),
         }
     }
 
@@ -500,7 +500,7 @@ impl Check<'_> {
                     ranges: self.bucket.content_size(*size).checked_sub(1).map(|last| (0, last)).into_iter().collect(),
                 });
             }
-            checked => checked.map_err(errors::fs)?,
+            checked => checked?,
         };
         self.summary.bytes += checked.size;
         let mut fields = Vec::new();
@@ -547,7 +547,7 @@ impl Check<'_> {
             position.borrow_mut().suspect(path);
         }
         let logged = match entry {
-            Some(entry) => self.node.ledger().transaction(&entry.content_txid()).map_err(errors::ledger)?,
+            Some(entry) => self.node.ledger().transaction(&entry.content_txid())?,
             None => None,
         };
         let leaf = entry.and_then(Entry::leaf);

@@ -312,5 +312,5 @@ fn expect_none_skipped(out: &Terminal, result: &Restored) -> Result<()> {
     // The error names the first ones.
     problems.iter().skip(crate::error::MOST_NAMED).filter(|_| !out.json).for_each(|problem| out.alert(problem));
     let message = format!("{} skipped: {}", count(problems.len() as u64, "path"), listed(&problems));
-    Err(Error { kind, message, hint: result.undo_hint() })
+    Err(Error { hint: result.undo_hint(), ..Error::new(kind, message) })
 }

@@ -20,7 +20,7 @@ use crate::http::forward::{Home, Sender, at_home};
 use crate::http::{blocking, content, failure};
 use crate::name::{BucketName, bucket_path};
 use crate::node::access::{Action, Caller};
-use crate::node::{Conditions, Node, errors};
+use crate::node::{Conditions, Node};
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -252,7 +252,7 @@ fn dav_error(error: &Error) -> FsError {
         Kind::Precondition => FsError::TooLarge,
         Kind::Busy => FsError::LoopDetected,
         Kind::Passphrase => FsError::PathTooLong,
-        _ if errors::is_denied(error) => FsError::Forbidden,
+        _ if error.is_denied => FsError::Forbidden,
         _ => {
             tracing::warn!("a WebDAV request failed: {error}");
             FsError::GeneralFailure

@@ -9,8 +9,8 @@ pub(super) use routes::{public, routes};
 use crate::api::{self, TokenAction, TokenRequest};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::Node;
 use crate::node::cluster::Cluster;
-use crate::node::{Node, errors};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
@@ -34,7 +34,7 @@ impl<'a> Tokens<'a> {
     pub(crate) fn mint(&self, request: &api::MintRequest) -> Result<api::TokenChanged> {
         let (name, path) = (&request.bucket, bucket_path(&request.path.bytes())?);
         Cluster::of(self.node).ready_to_decide()?;
-        let known = self.node.ledger().bucket_named(name.as_str()).map_err(errors::ledger)?;
+        let known = self.node.ledger().bucket_named(name.as_str())?;
         if let Some(home) = known.and_then(|known| Cluster::of(self.node).other_node(&known.record.owner)) {
             let error = Error::new(Kind::Refused, format!("the home of {name} is {home}"));
             return Err(error.hint("mint the token there, and give it to this machine"));
@@ -64,7 +64,7 @@ impl<'a> Tokens<'a> {
     fn opened_hashes(&self, name: &BucketName, path: &BucketPath) -> Result<(TokenId, [u8; 32])> {
         let (recorded, content) = self.node.get(name, path)?;
         let (mut pieces, mut sha256) = (content.all(), Sha256::new());
-        while let Some(piece) = pieces.next_piece().map_err(errors::fs)? {
+        while let Some(piece) = pieces.next_piece()? {
             sha256.update(&*piece);
         }
         Ok((Hash(sha256.finalize().into()), recorded.blake3))
@@ -95,7 +95,7 @@ impl<'a> Tokens<'a> {
         }
         let (wallet, _) = crate::node::wallets::unlock(&kept, &request.pass)?;
         let draft = Draft { time_us: api::now_us(), statement };
-        self.token_changed(&self.node.ledger().submit(&wallet, vec![draft], &[]).map_err(errors::ledger)?[0])
+        self.token_changed(&self.node.ledger().submit(&wallet, vec![draft], &[])?[0])
     }
 
     /// Prepare a change for an owner who signs elsewhere. [`Node::sign_transfer`] takes the signature.
@@ -104,9 +104,9 @@ impl<'a> Tokens<'a> {
     /// As [`Self::change_token`].
     pub(crate) fn prepare_token(&self, id: &TokenId, wanted: &api::PrepareToken) -> Result<api::PreparedToken> {
         Cluster::of(self.node).ready_to_decide()?;
-        let key = self.node.ledger().present_key(&self.token_row(id)?.owner).map_err(errors::ledger)?;
+        let key = self.node.ledger().present_key(&self.token_row(id)?.owner)?;
         let op = self.token_op(id, wanted.op, &wanted.request)?;
-        let transaction = self.node.ledger().draft_token(&key, op).map_err(errors::ledger)?;
+        let transaction = self.node.ledger().draft_token(&key, op)?;
         let bytes = STANDARD.encode(transaction.to_bytes());
         Ok(api::PreparedToken { v: api::V, hash: self.node.keep_prepared(transaction).to_string(), bytes })
     }
@@ -131,7 +131,7 @@ impl<'a> Tokens<'a> {
         self.node.seal_or_keep()?;
         // Read first, because the effect of a pending transaction may still change.
         let sent = self.node.sent(txid)?;
-        let Some(id) = self.node.ledger().token_changed_by(txid).map_err(errors::ledger)? else {
+        let Some(id) = self.node.ledger().token_changed_by(txid)? else {
             let error = Error::new(Kind::Refused, "nothing was changed, because another machine was faster");
             return Err(error.hint("wizefs token list shows who owns the token now"));
         };

@@ -6,9 +6,9 @@ pub(crate) use routes::{listener_routes, routes};
 
 use crate::error::{Error, Kind, Result};
 use crate::http::blocking;
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::stake::Requests;
-use crate::node::{Node, errors};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use wizefs_ledger::stake::Request;
@@ -48,7 +48,7 @@ impl<'a> Values<'a> {
         if newest {
             Cluster::of(self.node).have_newest()?;
         }
-        let stored = self.node.ledger().value(key).map_err(errors::ledger)?;
+        let stored = self.node.ledger().value(key)?;
         Ok(stored.map(|stored| stored.value))
     }
 

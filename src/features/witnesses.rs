@@ -210,7 +210,7 @@ impl<'a> Witnesses<'a> {
         let cosigners: Vec<_> = self.all()?.into_iter().filter_map(|one| Some((one.name, one.key?))).collect();
         groups.extend((!cosigners.is_empty()).then_some(("group:cosigners", cosigners)));
         let mut text = format!("log {}\n", cluster.proof_key()?);
-        for (_, key) in self.node.ledger().stake_keys().map_err(crate::node::errors::ledger)? {
+        for (_, key) in self.node.ledger().stake_keys()? {
             if !text.contains(&key.to_string()) {
                 text +=
                     &format!("# The stake key before a recovery, which confirms the dates until then:\n# log {key}\n");

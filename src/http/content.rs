@@ -11,7 +11,7 @@ use crate::http::ranges::{Wanted, wanted};
 use crate::name::BucketName;
 use crate::node::access::{Action, Caller};
 use crate::node::past::PastTree;
-use crate::node::{Node, Recorded, errors};
+use crate::node::{Node, Recorded};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
@@ -157,7 +157,7 @@ struct Begun {
 
 impl Begun {
     fn of(mut pieces: Pieces) -> Result<Begun> {
-        let first = pieces.next_piece().map_err(errors::fs)?;
+        let first = pieces.next_piece()?;
         Ok(Begun { first, rest: (!pieces.is_at_end()).then_some(pieces) })
     }
 

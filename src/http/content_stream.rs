@@ -2,7 +2,6 @@
 
 use crate::error::{Error, Kind, Result};
 use crate::http::blocking;
-use crate::node::errors;
 use axum::body::Bytes;
 use futures_util::stream::{self, Stream, TryStreamExt};
 use rustix::io::Errno;
@@ -65,7 +64,7 @@ async fn next(mut pieces: Pieces) -> Result<(Option<Piece>, Pieces)> {
         Err(error) if error.errno() == Errno::AGAIN => blocking(move || Ok((pieces.next_piece(), pieces))).await?,
         piece => (piece, pieces),
     };
-    Ok((piece.map_err(errors::fs)?, pieces))
+    Ok((piece?, pieces))
 }
 
 async fn all(mut pieces: Pieces) -> Result<Vec<Piece>> {

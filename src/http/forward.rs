@@ -195,7 +195,7 @@ pub(crate) struct Forwarder(pub(crate) u64);
 async fn admit_peer(node: &Arc<Node>, name: &BucketName, forwarder: Option<Forwarder>, is_restore: bool) -> Result<()> {
     node.refuse_private(name)?;
     // The route itself reports an unknown bucket.
-    let Some(bucket) = node.ledger().bucket_named(name.as_str()).map_err(crate::node::errors::ledger)? else {
+    let Some(bucket) = node.ledger().bucket_named(name.as_str())? else {
         return Ok(());
     };
     let node = Arc::clone(node);

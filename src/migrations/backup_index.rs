@@ -3,8 +3,8 @@
 //! Nothing is uploaded or downloaded for this. The row that says what the backup has got is written last, and marks the new form.
 
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::versions::{PackIndex, Versions};
-use crate::node::{Node, errors};
 use crate::offsite::format::PackName;
 use crate::offsite::{Slot, Table};
 use std::collections::BTreeSet;
@@ -27,7 +27,7 @@ fn copy_rows(ledger: &Ledger, from: &[u8], to: &[u8]) -> Result<()> {
             page.push(([to, &key[from.len()..]].concat(), Some(value.to_vec())));
             if page.len() < PAGE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        scanned.and_then(|()| ledger.write_local(&page)).map_err(errors::ledger)?;
+        scanned.and_then(|()| ledger.write_local(&page))?;
         let Some((last, _)) = page.last() else { return Ok(()) };
         start = [from, &last[to.len()..], &[0]].concat();
     }
@@ -51,7 +51,7 @@ fn share(names: &[String], folder: &Path, outbox: &Path) -> io::Result<()> {
 
 pub(super) fn split(node: &Node, id: &BucketId) -> Result<()> {
     let (ledger, slot) = (node.ledger(), Slot::FIRST);
-    let has_rows = |table| slot.has_rows(ledger, table, &id.0).map_err(errors::ledger);
+    let has_rows = |table| slot.has_rows(ledger, table, &id.0).map_err(Error::from);
     if has_rows(Table::Sent)? || !has_rows(Table::Pack)? {
         return Ok(());
     }
@@ -61,19 +61,19 @@ pub(super) fn split(node: &Node, id: &BucketId) -> Result<()> {
 
     let versions = Versions::of(node);
     let (folder, outbox) = (versions.folder().join(id.to_string()), versions.outbox(slot, id));
-    let local = Packs::open(folder.clone(), Box::new(PackIndex::new(ledger, id)), &[]).map_err(errors::fs)?;
-    let stored = slot.scan(ledger, Table::Pack, &id.0).map_err(errors::ledger)?;
+    let local = Packs::open(folder.clone(), Box::new(PackIndex::new(ledger, id)), &[])?;
+    let stored = slot.scan(ledger, Table::Pack, &id.0)?;
     let stored: BTreeSet<String> = stored.iter().filter_map(|(key, _)| Some(PackName::from_key(key)?.name)).collect();
 
     // A content may have pieces both in these and in packs that only the backup has.
-    let mut unsent = local.close().map_err(errors::fs)?;
+    let mut unsent = local.close()?;
     unsent.retain(|name| !stored.contains(name));
     let failed = |e| Error::io(Kind::Failed, format!("cannot fill {}", outbox.display()), &e);
     share(&unsent, &folder, &outbox).map_err(failed)?;
 
-    ledger.sync().map_err(errors::ledger)?;
-    let is_archive = ledger.bucket(id).map_err(errors::ledger)?.is_none();
-    if is_archive { local.erase() } else { local.forget_absent() }.map_err(errors::fs)?;
+    ledger.sync()?;
+    let is_archive = ledger.bucket(id)?.is_none();
+    if is_archive { local.erase() } else { local.forget_absent() }?;
     // An empty row lets the next round compare the whole bucket with the index.
-    ledger.write_local(&[(slot.key(Table::Sent, &id.0), Some(Vec::new()))]).map_err(errors::ledger)
+    Ok(ledger.write_local(&[(slot.key(Table::Sent, &id.0), Some(Vec::new()))])?)
 }

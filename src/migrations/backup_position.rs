@@ -3,7 +3,6 @@
 use super::small_file;
 use crate::api::now_us;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::offsite::format::{Base, PackName, StoredPack};
 use crate::offsite::settings::{self, PENDING_FILE};
 use crate::offsite::waiting::{Reason, Waiting};
@@ -56,13 +55,13 @@ fn waiting_rows(slot: Slot, lost: &[(PackName, StoredPack)]) -> Vec<Row> {
 
 fn convert_row(ledger: &Ledger, slot: Slot) -> Result<()> {
     let key = slot.key(Table::Position, &[]);
-    let Some(row) = ledger.local(&key).map_err(errors::ledger)? else { return Ok(()) };
+    let Some(row) = ledger.local(&key)? else { return Ok(()) };
     // A row in format 1 is too short for this.
     let Ok((position, lost)) = borsh::from_slice::<(Position, Lost)>(&row) else { return Ok(()) };
 
     let mut rows = waiting_rows(slot, &lost);
     rows.push((key, Some(encode(&position)?)));
-    ledger.write_local(&rows).map_err(errors::ledger)
+    Ok(ledger.write_local(&rows)?)
 }
 
 fn convert_pending_step(root: &Root, ledger: &Ledger, slot: Slot) -> Result<()> {
@@ -71,7 +70,7 @@ fn convert_pending_step(root: &Root, ledger: &Ledger, slot: Slot) -> Result<()> 
         return Ok(());
     };
 
-    ledger.write_local(&waiting_rows(slot, &lost)).and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+    ledger.write_local(&waiting_rows(slot, &lost)).and_then(|()| ledger.sync())?;
     settings::save_secret(root, slot, PENDING_FILE, &encode(&(step, position, packs))?)
 }
 

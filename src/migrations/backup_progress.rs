@@ -1,7 +1,6 @@
 //! The rows that say how far a backup has got with each bucket.
 
 use crate::error::Result;
-use crate::node::errors;
 use crate::offsite::{Slot, Table};
 use crate::root::Root;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -32,9 +31,9 @@ pub(crate) fn without_replaced(row: &[u8]) -> Option<Vec<u8>> {
 
 pub(super) fn drop_replaced(_: &Root, ledger: &Ledger) -> Result<()> {
     for slot in Slot::all() {
-        let old = slot.scan(ledger, Table::Sent, &[]).map_err(errors::ledger)?;
+        let old = slot.scan(ledger, Table::Sent, &[])?;
         for (id, new) in old.iter().filter_map(|(id, row)| Some((id, without_replaced(row)?))) {
-            ledger.write_local(&[(slot.key(Table::Sent, id), Some(new))]).map_err(errors::ledger)?;
+            ledger.write_local(&[(slot.key(Table::Sent, id), Some(new))])?;
         }
     }
     Ok(())

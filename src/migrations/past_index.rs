@@ -4,7 +4,6 @@
 //! names and hashes the index still has.
 
 use crate::error::Result;
-use crate::node::errors;
 use crate::offsite::notes::has_any;
 use crate::root::Root;
 use wizefs_ledger::{Ledger, LedgerError};
@@ -14,7 +13,7 @@ const INDEX: &[u8] = b"past";
 const UNPURGED: &[u8] = b"format-unpurged";
 
 pub(super) fn discard(_: &Root, ledger: &Ledger) -> Result<()> {
-    clear_and_purge(ledger).map_err(errors::ledger)
+    Ok(clear_and_purge(ledger)?)
 }
 
 fn clear_and_purge(ledger: &Ledger) -> Result<(), LedgerError> {

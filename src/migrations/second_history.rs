@@ -2,7 +2,6 @@
 
 use crate::error::Result;
 use crate::node::chain::second_history;
-use crate::node::errors;
 use crate::offsite::notes;
 use crate::root::Root;
 use serde_json::Value;
@@ -13,9 +12,9 @@ fn knows_of_fork(contact: &[u8]) -> bool {
 }
 
 pub(super) fn note_forks(root: &Root, ledger: &Ledger) -> Result<()> {
-    let contacts = notes::scan(ledger, b"witness/").map_err(errors::ledger)?;
+    let contacts = notes::scan(ledger, b"witness/")?;
     if !contacts.iter().any(|(_, contact)| knows_of_fork(contact)) {
         return Ok(());
     }
-    notes::write_backed_up(root, ledger, second_history::row()).map_err(errors::ledger)
+    Ok(notes::write_backed_up(root, ledger, second_history::row())?)
 }

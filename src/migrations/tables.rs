@@ -2,9 +2,9 @@
 
 use crate::error::{Kind, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
-use crate::node::{Node, errors};
 use crate::notary::{Notary, bucket_key};
 use std::sync::Arc;
 use wizefs_ledger::BucketId;
@@ -14,11 +14,11 @@ const WHOLE: u8 = b'+';
 
 pub(super) fn add_lost_rows(node: &Node, id: &BucketId) -> Result<()> {
     let ledger = node.ledger();
-    if ledger.nodes().is_none() || ledger.local(&bucket_key(id, WHOLE, &[])).map_err(errors::ledger)?.is_some() {
+    if ledger.nodes().is_none() || ledger.local(&bucket_key(id, WHOLE, &[]))?.is_some() {
         return Ok(());
     }
 
-    let bucket = ledger.bucket(id).map_err(errors::ledger)?;
+    let bucket = ledger.bucket(id)?;
     let is_home = |bucket: &wizefs_ledger::Bucket| bucket.record.owner == *ledger.own().public();
     let Some(bucket) = bucket.filter(|bucket| is_home(bucket) && !bucket.record.closed) else { return Ok(()) };
     let conf = match node.conf(&BucketName::new(bucket.record.name.as_str())?) {
@@ -33,5 +33,5 @@ pub(super) fn add_lost_rows(node: &Node, id: &BucketId) -> Result<()> {
     if is_filled || conf.kind()? != BucketKind::Loopback || bucket_id(&conf)? != *id {
         return Ok(());
     }
-    copies.seed_table(id, &Notary::own(Arc::clone(ledger), *id).map_err(errors::ledger)?)
+    copies.seed_table(id, &Notary::own(Arc::clone(ledger), *id)?)
 }

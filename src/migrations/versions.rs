@@ -2,8 +2,8 @@
 
 use super::small_file;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use borsh::{BorshDeserialize, BorshSerialize};
 use wizefs_ledger::{BucketId, Ledger};
 
@@ -104,7 +104,7 @@ fn key(id: &BucketId, tag: u8) -> Vec<u8> {
 }
 
 fn row(ledger: &Ledger, id: &BucketId, tag: u8) -> Result<Option<Vec<u8>>> {
-    ledger.local(&key(id, tag)).map_err(errors::ledger)
+    Ok(ledger.local(&key(id, tag))?)
 }
 
 /// Up to 0.3.0, whose settings have version 1, a site kept no versions by default.
@@ -118,7 +118,7 @@ pub(super) fn turn_on_for_sites(node: &Node, id: &BucketId) -> Result<()> {
         // Without a tally, the counting begins now, so the earlier versions are not missed.
         let ledger = node.ledger();
         let cleared = ledger.write_local(&[FORMER_TALLY, TALLY].map(|tag| (key(id, tag), None)));
-        cleared.and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+        cleared.and_then(|()| ledger.sync())?;
     }
     small_file::edit_json(&path, |settings| settings["mode"] = "on".into())
 }
@@ -152,7 +152,7 @@ pub(crate) fn convert_rows_in(ledger: &Ledger, id: &BucketId) -> Result<()> {
     convert::<FormerTally, Tally>(ledger, id, FORMER_TALLY, TALLY)?;
     convert::<FormerRetention, Retention>(ledger, id, FORMER_RETENTION, RETENTION)?;
 
-    let clear = |tag| ledger.clear_local(&key(id, tag)).map_err(errors::ledger);
+    let clear = |tag| ledger.clear_local(&key(id, tag)).map_err(Error::from);
     [FORMER_UNKEPT, FORMER_TALLY, FORMER_RETENTION].into_iter().try_for_each(clear)
 }
 
@@ -169,7 +169,7 @@ where
     }
 
     let new = borsh::to_vec(&New::from(former)).map_err(|e| Error::io(Kind::Internal, "cannot encode a row", &e))?;
-    ledger.write_local(&[(key(id, to), Some(new))]).map_err(errors::ledger)
+    Ok(ledger.write_local(&[(key(id, to), Some(new))])?)
 }
 
 /// Under stake, the index of 0.1.0 could miss all changes after a `hand`. So the tally may count versions that a sweep has dropped.
@@ -180,5 +180,5 @@ pub(super) fn recount_under_stake(node: &Node, id: &BucketId) -> Result<()> {
     if !may_be_wrong {
         return Ok(());
     }
-    ledger.write_local(&[(key(id, RECOUNT), Some(Vec::new()))]).map_err(errors::ledger)
+    Ok(ledger.write_local(&[(key(id, RECOUNT), Some(Vec::new()))])?)
 }

@@ -16,7 +16,7 @@ pub(super) mod rescue;
 
 use super::copies::Copies;
 use super::mounts::{in_place, mountpoint};
-use super::{Node, OpenBucket, errors};
+use super::{Node, OpenBucket};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
@@ -106,7 +106,7 @@ impl Node {
             add("the import is unfinished", &format!("wizefs create {name}{encrypt} --from {}", pasted(&import.from)));
         }
 
-        match self.ledger.bucket(&bucket_id(&conf)?).map_err(errors::ledger)? {
+        match self.ledger.bucket(&bucket_id(&conf)?)? {
             None => add("the ledger does not know this bucket", "restore the ledger that belongs to this root"),
             Some(known) if known.record.closed => {
                 add(
@@ -146,7 +146,7 @@ impl Node {
         }
         let before = std::fs::metadata(&conf.originpath).map_or(0, |found| found.len());
         let bucket = self.bucket(name)?;
-        let compacted = bucket.fs()?.compact().map_err(errors::fs)?;
+        let compacted = bucket.fs()?.compact()?;
         self.seal_or_keep()?;
         Ok(api::Compacted {
             v: api::V,
@@ -210,7 +210,7 @@ impl Node {
                 self.refuse_while_detached(name)?;
                 drop(bucket.recording.lock());
                 let mut fs = alone(&bucket)?;
-                fs.close().map_err(errors::fs)?;
+                fs.close()?;
                 *fs = self.open_fs(&conf, wanted, &bucket.recovered)?;
                 *bucket.options.lock() = wanted;
             }
@@ -263,7 +263,7 @@ impl Node {
         }
         Backing::of(self, conf).before_opening()?;
         // Opening writes to the disk. If it is nearly full, the ledger's reserve is released, so that files can still be removed.
-        self.ledger.ease().map_err(errors::ledger)?;
+        self.ledger.ease()?;
         let sink = Copies::of(self).sink_of(conf)?;
         let state = self.registry.lock().state_dir(&conf.origin);
         let passphrase = conf.passfile.as_deref().map(backing::passphrase).transpose()?;
@@ -272,7 +272,7 @@ impl Node {
                 let archive = ZipOptions { archive: conf.originpath.clone(), state: state.clone(), passphrase };
                 ZipBucket::open(archive, Arc::clone(&sink))
             });
-            return Ok(AnyBucket::Zip(opened.map_err(errors::fs)?));
+            return Ok(AnyBucket::Zip(opened?));
         }
         let options = BucketOptions {
             backing: conf.originpath.clone(),
@@ -292,18 +292,18 @@ impl Node {
                 Err(error) if (error.errno() == Errno::ROFS || error.is_full()) && !has_stage(&conf.originpath) => {
                     tracing::warn!(bucket = %conf.origin, %error, "the archive can only be read");
                     let archive = ZipOptions { archive: conf.originpath.clone(), state, passphrase: None };
-                    return Ok(AnyBucket::Zip(ZipBucket::open(archive, sink).map_err(errors::fs)?));
+                    return Ok(AnyBucket::Zip(ZipBucket::open(archive, sink)?));
                 }
                 opened => {
-                    let (bucket, recovery) = opened.map_err(errors::fs)?;
+                    let (bucket, recovery) = opened?;
                     (AnyBucket::Lz(bucket), recovery)
                 }
             }
         } else if let Some(key) = self.key_to_open(conf)? {
-            let (bucket, recovery) = SealedBucket::open(options, key.secret(), sink).map_err(errors::fs)?;
+            let (bucket, recovery) = SealedBucket::open(options, key.secret(), sink)?;
             (AnyBucket::Sealed(bucket), recovery)
         } else {
-            let (bucket, recovery) = LoopbackBucket::open(options, sink).map_err(errors::fs)?;
+            let (bucket, recovery) = LoopbackBucket::open(options, sink)?;
             (AnyBucket::Loopback(bucket), recovery)
         };
         super::versions::Versions::of(self).keep_losses_of(&bucket_id(conf)?, &fs);
@@ -341,7 +341,7 @@ impl Node {
             }
             bucket.closed.store(true, Ordering::Release);
         }
-        closed.map_err(errors::fs)
+        Ok(closed?)
     }
 }
 

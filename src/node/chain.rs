@@ -14,7 +14,7 @@ pub(crate) mod second_history;
 mod voted_time;
 pub(crate) mod waiting;
 
-use super::{Node, cluster, errors};
+use super::{Node, cluster};
 use crate::error::{Error, Kind, Result};
 use std::time::Duration;
 use wizefs_fs::Actors;
@@ -31,7 +31,7 @@ impl Node {
     /// Record statements for the client of this thread. They stay pending.
     pub(crate) fn state_all(&self, drafts: Vec<Draft>) -> Result<Vec<TxId>> {
         let by = vec![Actors::current(); drafts.len()];
-        self.attribution.submit(drafts, &by, true, &[]).map_err(errors::ledger)
+        Ok(self.attribution.submit(drafts, &by, true, &[])?)
     }
 
     /// Seal the pending transactions. Afterwards, everything submitted before the call is final.

@@ -12,9 +12,9 @@ mod successors;
 mod tending;
 mod voting;
 
+use super::Node;
 use super::copies;
 use super::stake::{self, Stake};
-use super::{Node, errors};
 use crate::config;
 use crate::config::Listen;
 use crate::config::file::Setting;
@@ -213,7 +213,7 @@ impl<'a> Cluster<'a> {
         }
         // The chain may have used the numbers of these statements, if this node was set back and nobody noticed it.
         if !self.state.links.is_set_back() {
-            self.node.ledger.restate().map_err(errors::ledger)?;
+            self.node.ledger.restate()?;
         }
         Err(self.not_final())
     }
@@ -277,7 +277,7 @@ impl<'a> Cluster<'a> {
     /// Make a block under stake, where none is empty.
     pub(super) fn state_skip(&self) -> Result<()> {
         let draft = Draft { time_us: crate::api::now_us(), statement: Statement::Skip };
-        self.node.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
+        self.node.ledger.submit_own(vec![draft], &[])?;
         self.node.seal().inspect_err(|_| self.node.sealer.notice())
     }
 
@@ -410,9 +410,9 @@ impl<'a> Cluster<'a> {
         if self.node.ledger.standing() == Standing::Gone {
             return Err(Error::new(Kind::Refused, "this node has left the chain, and can only be read"));
         }
-        self.node.ledger.revive().map_err(errors::ledger)?;
+        self.node.ledger.revive()?;
         if self.node.ledger.space() != Space::Ample {
-            return Err(errors::ledger(wizefs_ledger::LedgerError::Full));
+            return Err(Error::from(wizefs_ledger::LedgerError::Full));
         }
         let who = if self.is_staked() { "too many voters are" } else { "a majority of the machines is" };
         let away = |error: Error| Error::new(error.kind, format!("nothing was changed, because {who} away"));

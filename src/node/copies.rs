@@ -43,10 +43,10 @@ pub(super) use health::SURVEY;
 pub(crate) use needs::Needs;
 pub(crate) use readers::Readers;
 
+use super::Node;
 use super::buckets::conf::bucket_id;
 use super::cluster::Cluster;
 use super::versions::Versions;
-use super::{Node, errors};
 use crate::clock::age;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
@@ -185,7 +185,7 @@ impl<'a> Copies<'a> {
             // The chain here is old, too.
             return Ok(false);
         }
-        let buckets = self.node.ledger.buckets().map_err(errors::ledger)?;
+        let buckets = self.node.ledger.buckets()?;
         let mut is_done = self.drop_deleted(&buckets)?;
         for bucket in &buckets {
             if self.node.is_stopping() {
@@ -260,7 +260,7 @@ impl<'a> Copies<'a> {
 
     pub(super) fn is_frozen(&self, nodes: &Nodes, id: &BucketId) -> Result<bool> {
         let Some(own) = Cluster::of(self.node).own_number() else { return Ok(false) };
-        let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(id)?;
         let Some(bucket) = bucket.filter(|bucket| bucket.record.owner != *self.node.wallet.public()) else {
             return Ok(false);
         };
@@ -269,7 +269,7 @@ impl<'a> Copies<'a> {
     }
 
     fn bucket_by_id(&self, id: &BucketId) -> Result<(BucketName, Bucket)> {
-        let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(id)?;
         let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "there is no such bucket"))?;
         Ok((BucketName::new(bucket.record.name.as_str())?, bucket))
     }
@@ -282,7 +282,7 @@ impl<'a> Copies<'a> {
         if self.has_lost_folder(bucket)? {
             tracing::warn!(bucket = %name, "the folder of this copy is gone, and is made again");
             self.node.switch_kind(name, &|| {
-                Notary::clear(&self.node.ledger, &bucket.id).map_err(errors::ledger)?;
+                Notary::clear(&self.node.ledger, &bucket.id)?;
                 self.make_folder(name, bucket)
             })?;
         }
@@ -341,7 +341,7 @@ impl<'a> Copies<'a> {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn lacking(&self, bucket: &BucketId, most: usize) -> Result<Vec<Lack>> {
-        let marked = sink::all_to_do(&self.node.ledger, bucket, most, |_| true).map_err(errors::ledger)?;
+        let marked = sink::all_to_do(&self.node.ledger, bucket, most, |_| true)?;
         let problems = self.state.problems.lock();
         let problem = |path: &TreePath| Some(problems.get(bucket)?.get(path)?.message.clone());
         Ok(marked.into_iter().map(|(path, _)| Lack { problem: problem(&path), path }).collect())
@@ -399,7 +399,7 @@ impl<'a> Copies<'a> {
         // These rows make it a copy, so they are written before anybody can open the bucket.
         let mut rows = sink::rows_of_new_copy(id, size).to_vec();
         rows.extend([Versions::row_of_new_copy(id), (sink::history_row(id), Some(Vec::new()))]);
-        self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&rows)?;
         self.state.first_histories.lock().remove(id);
         let backing = self.node.registry.lock().own_backing(name, BucketKind::Loopback);
         self.node.registry.lock().make_state_dir(name)?;
@@ -429,15 +429,12 @@ impl<'a> Copies<'a> {
             Some(_) => ControlFlow::Break(()),
             None => ControlFlow::Continue(()),
         };
-        self.node
-            .ledger
-            .visit_history(&History::Bucket(*bucket), Order::OldestFirst, from, &mut each)
-            .map_err(errors::ledger)
+        Ok(self.node.ledger.visit_history(&History::Bucket(*bucket), Order::OldestFirst, from, &mut each)?)
     }
 
     /// Get the position in the log up to which the changed paths of a copy are marked.
     pub(super) fn marked_until(&self, bucket: &BucketId) -> Result<Option<u64>> {
-        let seen = self.node.ledger.local(&seen_row(bucket)).map_err(errors::ledger)?;
+        let seen = self.node.ledger.local(&seen_row(bucket))?;
         Ok(seen.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes))
     }
 
@@ -450,7 +447,7 @@ impl<'a> Copies<'a> {
         if home.is_some() || self.is_behind(&id)? {
             return Ok(Arc::new(Follower::new(Arc::clone(&self.node.ledger), id, home, packs)));
         }
-        let notary = Notary::own(Arc::clone(&self.node.ledger), id).map_err(errors::ledger)?;
+        let notary = Notary::own(Arc::clone(&self.node.ledger), id)?;
         let notary = notary.naming_actors(Arc::clone(&self.node.attribution), !self.node.is_encrypted(&id)?);
         Ok(self.node.sealer.sink(self.node, id, Arc::new(notary), packs))
     }
@@ -466,7 +463,7 @@ impl<'a> Copies<'a> {
         if self.node.ledger.nodes().is_none() {
             return Ok(None);
         }
-        let known = self.node.ledger.bucket(&bucket_id(conf)?).map_err(errors::ledger)?;
+        let known = self.node.ledger.bucket(&bucket_id(conf)?)?;
         Ok(known.and_then(|known| Cluster::of(self.node).other_node(&known.record.owner)))
     }
 
@@ -502,7 +499,7 @@ impl<'a> Copies<'a> {
         if self.node.ledger.has_strangers() && !self.node.registry.lock().contains(name) {
             Cluster::of(self.node).try_for_newest();
         }
-        let Some(bucket) = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { return Ok(()) };
+        let Some(bucket) = self.node.ledger.bucket_named(name.as_str())? else { return Ok(()) };
         if Cluster::of(self.node).other_node(&bucket.record.owner).is_none() {
             return self.wait_until_writable(name);
         }
@@ -558,7 +555,7 @@ impl<'a> Copies<'a> {
 
     /// Get the position in the log up to which this node has all files of a bucket. `None` while some are missing.
     pub(crate) fn copied(&self, bucket: &BucketId) -> Result<Option<u64>> {
-        let known = self.node.ledger.bucket(bucket).map_err(errors::ledger)?;
+        let known = self.node.ledger.bucket(bucket)?;
         if let Some(own) = known.filter(|known| known.record.owner == *self.node.wallet.public())
             && !self.is_behind(bucket)?
         {

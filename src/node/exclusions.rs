@@ -10,7 +10,7 @@ mod setting;
 
 pub(crate) use setting::{Excluder, checked};
 
-use super::{Node, OpenBucket, errors};
+use super::{Node, OpenBucket};
 use crate::api::ExclusionsRecord;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -76,7 +76,7 @@ impl Exclusions {
     /// With the keys of the bucket, if it is unlocked.
     pub(crate) fn of(node: &Node, id: &BucketId) -> Result<Exclusions> {
         Exclusions::read(&node.ledger, id, || {
-            let bucket = node.ledger.bucket(id).map_err(errors::ledger)?;
+            let bucket = node.ledger.bucket(id)?;
             let name = bucket.map(|bucket| BucketName::new(bucket.record.name.as_str())).transpose()?;
             // A bucket that was just locked has its keys until it is closed.
             let last_keys = node.open_bucket(id).and_then(|bucket| bucket.keys.clone());
@@ -96,10 +96,10 @@ impl Exclusions {
         let prefix = key_prefix(id);
         let mut records: Vec<(u64, u64, ExclusionsRecord)> = Vec::new();
         let mut from = prefix.clone();
-        while let Some((key, stored)) = ledger.nearest_value(&from, Direction::Forward).map_err(errors::ledger)?
+        while let Some((key, stored)) = ledger.nearest_value(&from, Direction::Forward)?
             && key.starts_with(&prefix)
         {
-            let logged = ledger.transaction(&stored.txid).map_err(errors::ledger)?;
+            let logged = ledger.transaction(&stored.txid)?;
             if let Some(wizefs_ledger::Logged { index: Some(index), time_us, .. }) = logged {
                 records.push((index, time_us, serde_json::from_slice(&stored.value).unwrap_or_default()));
             }
@@ -206,7 +206,7 @@ impl Exclusions {
 
         let Some(logged) = node.logged(put)? else { return Ok(false) };
         let mut records = Records::default();
-        let record = records.of(&node.attribution, &logged).map_err(errors::ledger)?;
+        let record = records.of(&node.attribution, &logged)?;
         Ok(record.is_some_and(|record| record.by.iter().any(|actor| actor.excluded == Some(setting.round))))
     }
 

@@ -22,7 +22,7 @@ pub(crate) use reading::Recorded;
 use self::guard::Fate;
 use super::access::{Action, Caller};
 use super::copies::Copies;
-use super::{Node, OpenBucket, errors};
+use super::{Node, OpenBucket};
 use crate::api::{self, TxStatus};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
@@ -83,7 +83,7 @@ impl Node {
         bucket.check_put(caller, &fs, path, mode)?;
         self.require(caller, conditions, &bucket, &fs, path)?;
         expect_wanted()?;
-        if let Some(found) = fs.inspect(path).map_err(errors::fs)?
+        if let Some(found) = fs.inspect(path)?
             && found.kind == FoundKind::Directory
         {
             let error = Error::new(Kind::NotAFile, format!("{name}/{path} is a folder"));
@@ -104,7 +104,7 @@ impl Node {
         };
         let mut content = Conditional { content, wanted: &mut wanted, refused: None };
         let stored = caller.uploading(|| fs.put(path, mode, mtime_ns, &mut content))?;
-        let stored = stored.map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("store", name, path, e)))?;
+        let stored = stored.map_err(|e| content.refused.unwrap_or_else(|| Error::cannot("store", name, path, e)))?;
         drop((turn, fs));
         let change = if stays_pending {
             None
@@ -161,7 +161,7 @@ impl Node {
             return Err(Error::new(Kind::NotAFile, format!("{name}/{path} is a folder")));
         }
         let fate = self.guard(caller, &bucket, &fs, path)?;
-        let number = fs.remove(path).map_err(|e| errors::cannot("remove", name, path, e))?;
+        let number = fs.remove(path).map_err(|e| Error::cannot("remove", name, path, e))?;
         drop((turn, fs));
         if kind == FoundKind::Special {
             let (bucket, path) = (name.clone(), path.into());
@@ -205,7 +205,7 @@ impl Node {
         let fs = bucket.fs()?;
         let mut accepted = accept(&fs, path);
         if accepted.as_ref().is_err_and(|error| error.errno() == Errno::NOENT)
-            && let Some(entry) = self.ledger.entry(&bucket.id, &bucket.tree_path(path)?).map_err(errors::ledger)?
+            && let Some(entry) = self.ledger.entry(&bucket.id, &bucket.tree_path(path)?)?
             && let AnyBucket::Loopback(stored) = fs.stored()
         {
             accepted = stored.accept_loss(&bucket.stored_path(path)?, entry.is_directory());
@@ -217,7 +217,7 @@ impl Node {
             let text = format!("{name}/{path} is not a file, folder or symbolic link, so it cannot be recorded");
             return Err(Error::new(Kind::NotAFile, text));
         }
-        accepted.map_err(|e| errors::cannot("accept", name, path, e))
+        accepted.map_err(|e| Error::cannot("accept", name, path, e))
     }
 
     fn changed(&self, bucket: &OpenBucket, path: &BucketPath, number: u64) -> Result<api::Changed> {
@@ -236,7 +236,7 @@ impl Node {
 
     /// The name of a bucket, if another node is its home now.
     fn taken_over(&self, id: &wizefs_ledger::BucketId) -> Result<Option<String>> {
-        let known = self.ledger.bucket(id).map_err(errors::ledger)?;
+        let known = self.ledger.bucket(id)?;
         Ok(known.filter(|known| known.record.owner != *self.wallet.public()).map(|known| known.record.name.to_string()))
     }
 
@@ -252,14 +252,12 @@ impl Node {
             found = logged.filter(is_it);
             if found.is_none() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         };
-        self.ledger.visit_history(&history, Order::NewestFirst, None, &mut look).map_err(errors::ledger)?;
+        self.ledger.visit_history(&history, Order::NewestFirst, None, &mut look)?;
         // A change that came too late is not in the log, so what was found is an older one, or one of the new home.
         if let Some(name) = self.taken_over(&bucket.id)? {
             let own = found.as_ref().and_then(|logged| logged.transaction.as_ref());
             let own = own.filter(|tx| tx.file().is_some_and(|file| file.change == number)).and_then(|tx| tx.author());
-            if own.map(|key| self.ledger.first_key(key)).transpose().map_err(errors::ledger)?
-                != Some(*self.wallet.public())
-            {
+            if own.map(|key| self.ledger.first_key(key)).transpose()? != Some(*self.wallet.public()) {
                 let text = format!("{name}/{path} is not recorded, because {name} has just got another home");
                 return Err(Error::new(Kind::Refused, text).hint("try again"));
             }
@@ -268,7 +266,7 @@ impl Node {
     }
 
     pub(crate) fn logged(&self, txid: &Hash) -> Result<Option<Logged>> {
-        self.ledger.transaction(txid).map_err(errors::ledger)
+        Ok(self.ledger.transaction(txid)?)
     }
 
     /// Remove what is at a path: a file, a link, or an empty folder. The change stays pending, and the caller syncs after the last
@@ -302,7 +300,7 @@ impl Node {
         let is_folder = existing(&fs, name, path)?.kind == FoundKind::Directory;
         let fate = self.guard(caller, &bucket, &fs, path)?;
         let removed = if is_folder { fs.remove_dir(path) } else { fs.remove(path).map(drop) };
-        removed.map(|()| fate).map_err(|e| errors::cannot("remove", name, path, e))
+        removed.map(|()| fate).map_err(|e| Error::cannot("remove", name, path, e))
     }
 
     /// What is at a path of a bucket; `None` if there is nothing.
@@ -310,7 +308,7 @@ impl Node {
     /// # Errors
     /// The bucket cannot be opened or read.
     pub(crate) fn kind_at(&self, name: &BucketName, path: &BucketPath) -> Result<Option<FoundKind>> {
-        let found = self.bucket(name)?.fs()?.inspect(path).map_err(errors::fs)?;
+        let found = self.bucket(name)?.fs()?.inspect(path)?;
         Ok(found.map(|found| found.kind))
     }
 }
@@ -321,12 +319,12 @@ pub(super) fn establish(fs: &AnyBucket, path: &BucketPath) -> Result<bool> {
         return Ok(true);
     }
 
-    fs.record_file(path).map_err(errors::fs)?;
+    fs.record_file(path)?;
     if fs.is_pending(path) {
-        return Ok(!fs.record().map_err(errors::fs)?.open_writers.contains(path) || !fs.is_pending(path));
+        return Ok(!fs.record()?.open_writers.contains(path) || !fs.is_pending(path));
     }
     if fs.is_undelivered(path) {
-        fs.drain().map_err(errors::fs)?;
+        fs.drain()?;
     }
     Ok(true)
 }
@@ -336,7 +334,7 @@ fn being_written(name: &BucketName, path: &BucketPath) -> Error {
 }
 
 pub(crate) fn existing(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Result<Found> {
-    let found = fs.inspect(path).map_err(|e| errors::cannot("look at", name, path, e))?;
+    let found = fs.inspect(path).map_err(|e| Error::cannot("look at", name, path, e))?;
     found.ok_or_else(|| {
         let error = Error::new(Kind::FileMissing, format!("there is no {path} in {name}"));
         error.hint(format!("wizefs list {name} shows the files"))

@@ -28,7 +28,7 @@ use super::buckets::Promises;
 use super::buckets::create::continuing;
 use super::buckets::identity::Backing;
 use super::copies::Copies;
-use super::{Node, OpenBucket, errors};
+use super::{Node, OpenBucket};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
@@ -238,7 +238,7 @@ impl Node {
         let fs = bucket.fs()?.clone();
 
         // The mountpoint must be noted even on a full disk, because users need the mount to remove files.
-        self.ledger.ease().map_err(errors::ledger)?;
+        self.ledger.ease()?;
         self.registry.lock().set_mountpoint(name, &place.path)?;
 
         let api::MountRequest { read_only, noexec, .. } = *request;
@@ -395,7 +395,7 @@ impl Node {
         let default = self.root.mnt().join(name.as_str());
         let mut cleared = self.uncovered.lock().remove(name).is_some();
         for path in [noted.as_deref(), Some(wanted.unwrap_or(&default))].into_iter().flatten() {
-            cleared |= clear_stale_mount(path).map_err(errors::fs)?;
+            cleared |= clear_stale_mount(path)?;
         }
         if noted.is_some() {
             self.registry.lock().clear_mountpoint(name);

@@ -28,7 +28,7 @@ pub(in crate::node) use visibility::Visibility;
 
 use super::files::ledger_paths::tree_path;
 use super::snapshots::{RightsAt, Snapshots};
-use super::{Node, PastMounts, errors};
+use super::{Node, PastMounts};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
@@ -135,11 +135,11 @@ impl PastTree {
 
     /// A transaction with its position. Its block need not be final.
     fn logged(&self, node: &Node, txid: &TxId) -> Result<Option<Logged>> {
-        self.ledger(node).transaction(txid).map_err(errors::ledger)
+        Ok(self.ledger(node).transaction(txid)?)
     }
 
     fn transaction_at(&self, node: &Node, index: u64) -> Result<Option<Logged>> {
-        self.ledger(node).transaction_at(index).map_err(errors::ledger)
+        Ok(self.ledger(node).transaction_at(index)?)
     }
 
     fn snapshots<'a>(&'a self, node: &'a Node) -> Snapshots<'a> {
@@ -203,7 +203,7 @@ impl PastTree {
     pub(crate) fn last_sound_moment(node: &Node, name: &BucketName) -> Result<Option<String>> {
         let Some(last) = moment::lifetimes(&node.ledger, Caller::node(), name)?.pop() else { return Ok(None) };
         if let Some(index) = last.deleted {
-            let deletion = node.ledger.transaction_at(index).map_err(errors::ledger)?;
+            let deletion = node.ledger.transaction_at(index)?;
             return Ok(deletion.map(|logged| When::Before(logged.txid.to_string()).to_string()));
         }
 
@@ -223,7 +223,7 @@ impl PastTree {
 
     /// The index up to the last block. A mount of the past outlives the one that it began with.
     fn newest_past(&self, node: &Node) -> Result<Past> {
-        let newest = self.ledger(node).past(&self.id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let newest = self.ledger(node).past(&self.id, &mut |_| ControlFlow::Continue(()))?;
         Ok(newest.unwrap_or_else(|| self.past.clone()))
     }
 
@@ -260,7 +260,7 @@ impl PastTree {
             }
             if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        walked.map_err(errors::ledger)?;
+        walked?;
         Ok(is_found)
     }
 
@@ -286,7 +286,7 @@ impl PastTree {
         if stored.is_root() {
             return Ok(true);
         }
-        let last = self.past.entries_of(&node.ledger, stored, 1).map_err(errors::ledger)?.pop();
+        let last = self.past.entries_of(&node.ledger, stored, 1)?.pop();
         Ok(last.is_none_or(|last| last.entry.is_directory()))
     }
 
@@ -324,7 +324,7 @@ impl PastTree {
         if !is_unhashed(&entry) {
             return Ok(PastFound { stored_path, entry, was_open: false, end });
         }
-        let hashed = self.past.last_hashed(&node.ledger, end, &stored_path).map_err(errors::ledger)?;
+        let hashed = self.past.last_hashed(&node.ledger, end, &stored_path)?;
         Ok(PastFound { stored_path, entry: hashed.unwrap_or(entry), was_open: true, end })
     }
 
@@ -333,10 +333,10 @@ impl PastTree {
         let mut end = self.past.end();
         // The removals of the folders above it count as its changes, too.
         while let Some(Logged { index: Some(index), .. }) =
-            self.ledger(node).last_change_before(&self.id, stored, end).map_err(errors::ledger)?
+            self.ledger(node).last_change_before(&self.id, stored, end)?
         {
             end = index;
-            if let Some(entry) = self.past.entry(&node.ledger, end, stored).map_err(errors::ledger)? {
+            if let Some(entry) = self.past.entry(&node.ledger, end, stored)? {
                 return self.found_at(node, end, stored.clone(), entry).map(Some);
             }
         }
@@ -368,16 +368,16 @@ impl PastTree {
     /// The entry at a stored path. The top folder gets one too.
     fn entry(&self, node: &Node, stored: &TreePath) -> Result<Option<Entry>> {
         if !stored.is_root() {
-            return self.past.entry(&node.ledger, self.end, stored).map_err(errors::ledger);
+            return Ok(self.past.entry(&node.ledger, self.end, stored)?);
         }
-        let mode = self.past.root_mode(&node.ledger, self.end).map_err(errors::ledger)?;
+        let mode = self.past.root_mode(&node.ledger, self.end)?;
         Ok(Some(top_folder(&self.id, mode)))
     }
 
     /// Whether the last transaction before this moment is in the history of the file at a stored path.
     fn is_version_of(&self, node: &Node, stored: &TreePath) -> Result<bool> {
         // The history of a folder has the puts of all files in it.
-        if node.ledger.entry(&self.id, stored).map_err(errors::ledger)?.is_some_and(|now| now.is_directory()) {
+        if node.ledger.entry(&self.id, stored)?.is_some_and(|now| now.is_directory()) {
             return Ok(false);
         }
         // Editors rename a new file at once. That is found without reading all later versions.
@@ -387,7 +387,7 @@ impl PastTree {
             Some(self.end - 1),
             NEAR_TRANSACTIONS,
         );
-        let next = next.map_err(errors::ledger)?;
+        let next = next?;
         let is_its_rename = |logged: &Logged| {
             let change = logged.transaction.as_ref().and_then(Transaction::file);
             let of_put = change.filter(|change| change.source == next.first().map(|put| put.txid));
@@ -401,7 +401,7 @@ impl PastTree {
             newest = logged.and_then(|logged| logged.index);
             if newest.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        visited.map(|()| newest == Some(self.end - 1)).map_err(errors::ledger)
+        Ok(visited.map(|()| newest == Some(self.end - 1))?)
     }
 
     fn missing(&self, path: &BucketPath) -> Error {

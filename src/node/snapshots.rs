@@ -16,8 +16,8 @@ pub(crate) use report::{delaying_files, inspect, latest_of, replace_manifest, re
 pub(crate) use rights::{Rights, RightsAt, blocked_by};
 pub(crate) use source::Sources;
 
-use super::{Node, errors};
-use crate::error::Result;
+use super::Node;
+use crate::error::{Error, Result};
 use std::ops::ControlFlow;
 use wizefs_ledger::stake::records::snapshot_key;
 use wizefs_ledger::store::Direction;
@@ -85,16 +85,16 @@ impl<'n> Snapshots<'n> {
     }
 
     fn search(&self, mut from: Vec<u8>, direction: Direction, fits: &dyn Fn(u64) -> bool) -> Result<Option<Snapshot>> {
-        while let Some((key, stored)) = self.ledger.nearest_value(&from, direction).map_err(errors::ledger)? {
+        while let Some((key, stored)) = self.ledger.nearest_value(&from, direction)? {
             let Some(next) = record::neighbour(&self.bucket, &key, direction) else { break };
             from = next;
 
-            let Some(logged) = self.ledger.transaction(&stored.txid).map_err(errors::ledger)? else { continue };
+            let Some(logged) = self.ledger.transaction(&stored.txid)? else { continue };
             let author = logged.transaction.as_ref().and_then(|transaction| transaction.author());
             if let (Some(index), Some(author), Some(record)) = (logged.index, author, Record::parse(&stored.value))
                 && fits(index)
             {
-                let author = self.ledger.first_key(author).map_err(errors::ledger)?;
+                let author = self.ledger.first_key(author)?;
                 if self.was_home(&author, index)? {
                     return Ok(Some(Snapshot {
                         key,
@@ -128,10 +128,10 @@ impl<'n> Snapshots<'n> {
             }
             if home.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
 
         match home {
-            Some(key) => Ok(ledger.first_key(&key).map_err(errors::ledger)? == *wallet),
+            Some(key) => Ok(ledger.first_key(&key)? == *wallet),
             None => Ok(false),
         }
     }
@@ -150,10 +150,10 @@ impl<'n> Snapshots<'n> {
             }
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
 
         let Some((author, index)) = hand else { return Ok(false) };
-        self.was_home(&self.ledger.first_key(&author).map_err(errors::ledger)?, index - 1)
+        self.was_home(&self.ledger.first_key(&author)?, index - 1)
     }
 
     /// Whether a later home has changed the bucket since a snapshot. That home may take none.
@@ -193,7 +193,7 @@ impl<'n> Snapshots<'n> {
             }
             *result.as_ref().unwrap_or(&ControlFlow::Break(()))
         });
-        visited.map_err(errors::ledger).and(result.map(drop))
+        visited.map_err(Error::from).and(result.map(drop))
     }
 
     /// Whether a snapshot took this put while its program was in the middle of writing.

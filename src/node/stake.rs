@@ -7,9 +7,9 @@ mod wording;
 pub(super) use duties::{DUTIES, Decided};
 pub(crate) use requests::Requests;
 
+use super::Node;
 use super::cluster::Cluster;
 use super::copies::Copies;
-use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::cluster::roles::{Roles, Step};
@@ -53,7 +53,7 @@ impl<'a> Stake<'a> {
             v: api::V,
             is_staked: nodes.is_staked(),
             key: cluster.stake_key()?.map(|key| key.to_string()),
-            allowance: ledger.allowance().map_err(errors::ledger)?,
+            allowance: ledger.allowance()?,
             may_fail: ledger.voters().map_or(0, |voters| voters.may_fail()),
             has_quorum: self.missing_voters(&self.silent_voters()).is_none(),
             abstains: cluster.abstains(),
@@ -64,7 +64,7 @@ impl<'a> Stake<'a> {
     }
 
     fn line(&self, node: &NodeRecord) -> Result<api::StakeLine> {
-        let stake = self.node.ledger.stake_of(&node.wallet).map_err(errors::ledger)?;
+        let stake = self.node.ledger.stake_of(&node.wallet)?;
         let own = node.wallet == *self.node.wallet.public();
         Ok(api::StakeLine {
             name: node.name.to_string(),
@@ -75,7 +75,7 @@ impl<'a> Stake<'a> {
             weight: node.stake,
             locked: stake.as_ref().map_or(0, |stake| stake.coins),
             returns: stake.and_then(|stake| stake.back_us).map(|back_us| api::time_of(back_us + UNBONDING_US)),
-            today: self.node.ledger.used_allowance(node.number, self.next_time_us()).map_err(errors::ledger)?,
+            today: self.node.ledger.used_allowance(node.number, self.next_time_us())?,
         })
     }
 
@@ -94,7 +94,7 @@ impl<'a> Stake<'a> {
             return Err(error.hint(format!("on a machine with coins: wizefs send default {name} {}", amount - coins)));
         }
         let before = self.locked()?;
-        state(self.node, [self.node.ledger.locking(amount).map_err(errors::ledger)?.into()])?;
+        state(self.node, [self.node.ledger.locking(amount)?.into()])?;
         if self.locked()? <= before {
             return Err(Error::new(Kind::Spent, "nothing was locked, because the coins were spent at the same time"));
         }
@@ -102,7 +102,7 @@ impl<'a> Stake<'a> {
     }
 
     fn locked(&self) -> Result<u64> {
-        let stake = self.node.ledger.stake_of(self.node.wallet.public()).map_err(errors::ledger)?;
+        let stake = self.node.ledger.stake_of(self.node.wallet.public())?;
         Ok(stake.map_or(0, |stake| stake.coins))
     }
 

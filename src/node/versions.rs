@@ -71,9 +71,9 @@ pub(crate) use spooling::fetching_ahead;
 pub(crate) use store_sweep::{Consent, NOTICE_DAYS};
 pub(in crate::node) use thinning::Period;
 
+use super::Node;
 use super::buckets::conf::bucket_id;
 use super::buckets::kept::KeptFolder;
-use super::{Node, errors};
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
@@ -157,13 +157,13 @@ impl<'n> Versions<'n> {
             conf => return bucket_id(&conf?),
         };
         let here = self.all();
-        let ever = self.node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+        let ever = self.node.ledger.buckets_ever_named(name.as_str())?;
         ever.iter().map(|bucket| bucket.id).rfind(|id| here.contains(id)).ok_or(unknown)
     }
 
     /// The deleted buckets of this name whose versions are still here, oldest first.
     fn deleted(&self, name: &BucketName) -> Result<Vec<BucketId>> {
-        let ever = self.node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+        let ever = self.node.ledger.buckets_ever_named(name.as_str())?;
         let deleted = ever.iter().filter(|bucket| bucket.deleted.is_some()).map(|bucket| bucket.id);
         Ok(deleted.filter(|id| self.folder().join(id.to_string()).exists()).collect())
     }
@@ -191,7 +191,7 @@ impl<'n> Versions<'n> {
 
     /// As [`Versions::persist`], for a caller that is about to replace the originals.
     pub(super) fn try_persist(&self, id: &BucketId) -> Result<()> {
-        self.repository(id)?.packs.sync().map_err(errors::fs)
+        Ok(self.repository(id)?.packs.sync()?)
     }
 
     /// Which contents of a bucket this machine keeps.
@@ -205,14 +205,14 @@ impl<'n> Versions<'n> {
     /// The packs or their index cannot be read.
     pub(crate) fn is_kept(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<bool> {
         let packs = &self.repository(id)?.packs;
-        let is_here = packs.has_losses().and_then(|_| packs.is_kept(size, blake3)).map_err(errors::fs)?;
+        let is_here = packs.has_losses().and_then(|_| packs.is_kept(size, blake3))?;
         Ok(is_here || self.is_backed_up(id, (size, *blake3))?)
     }
 
     /// The nearest packs that have a content.
     pub(crate) fn packs_with(&self, id: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<Option<Arc<Packs>>> {
         let local = Arc::clone(&self.repository(id)?.packs);
-        if local.is_kept(size, blake3).map_err(errors::fs)? {
+        if local.is_kept(size, blake3)? {
             return Ok(Some(local));
         }
         Ok(self.stores_with(id, (size, *blake3))?.first().map(|replica| Arc::clone(&replica.packs)))
@@ -249,7 +249,7 @@ impl<'n> Versions<'n> {
                 Error::new(Kind::Damaged, why).hint("wizefs verify --versions checks all kept contents")
             }
             error if error.errno() == Errno::NODATA => Error::new(Kind::NotKept, "its content is not kept"),
-            error => errors::fs(error),
+            error => Error::from(error),
         })
     }
 }

@@ -3,8 +3,8 @@
 pub(super) mod coins;
 mod rotation;
 
+use super::Node;
 use super::chain::history::Names;
-use super::{Node, errors};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::access::Caller;
@@ -62,7 +62,7 @@ impl Node {
             Ok(address) => address,
             Err(_) => self.kept_wallet(name)?.address,
         };
-        let addresses = self.ledger.addresses(&address).map_err(errors::ledger)?;
+        let addresses = self.ledger.addresses(&address)?;
         let (mut found, mut left) = (Vec::new(), MOST);
         let visited = self.ledger.visit_history(&History::All, Order::NewestFirst, None, &mut |logged| {
             left -= 1;
@@ -71,7 +71,7 @@ impl Node {
             }));
             if left == 0 || found.len() >= n { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
         let mut names = Names::new(Caller::node());
         found.iter().map(|logged| names.line(self, logged)).collect()
     }

@@ -2,9 +2,9 @@
 
 use crate::error::{Error, Kind, Result};
 use crate::http::{blocking, segment};
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Readers;
-use crate::node::{Node, errors};
 use crate::peer::VOTES_ROUTE;
 use axum::Extension;
 use axum::extract::{Request, State};
@@ -58,7 +58,7 @@ impl Caller {
     /// Among strangers, refuse all but the home of a bucket.
     pub(super) fn expect_home(&self, node: &Node, bucket: &BucketId) -> Result<()> {
         let Some(nodes) = node.ledger().nodes().filter(|_| node.ledger().has_strangers()) else { return Ok(()) };
-        let bucket = node.ledger().bucket(bucket).map_err(errors::ledger)?;
+        let bucket = node.ledger().bucket(bucket)?;
         let is_home = bucket.and_then(|it| nodes.of(&it.record.owner)).is_some_and(|home| home.peer_key == self.key);
         if is_home { Ok(()) } else { Err(Error::new(Kind::Unauthorised, "only the home of a bucket asks for that")) }
     }

@@ -5,11 +5,11 @@ use crate::error::{Error, Kind, Result};
 use crate::http::forward::{LIMITED_PREFIX, LIMITS_FIELD};
 use crate::http::handler::{get, post};
 use crate::http::{blocking, rest_of, segment};
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::cluster::roles::Roles;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::peer::BULK_QUERY;
 use crate::peer::Traffic;
 use crate::peer::copying::{Outline, decode, encode};
@@ -274,7 +274,7 @@ struct After {
 
 async fn blocks(State(node): Shared, Query(query): Query<After>) -> Response {
     // This also works while this node does not take part in sealing.
-    let blocks = blocking(move || blocks_after(node.ledger(), query.after).map_err(errors::ledger));
+    let blocks = blocking(move || blocks_after(node.ledger(), query.after).map_err(Error::from));
     blocks.await.into_response()
 }
 
@@ -287,7 +287,7 @@ async fn inventory(State(node): Shared, Query(query): Query<After>) -> Response 
     let hashes = blocking(move || {
         let heights = (query.after.saturating_add(1)..=node.ledger().tip().header.height).take(MOST_HASHES);
         let blocks = heights.filter_map(|height| node.ledger().block(height).transpose());
-        blocks.map(|block| Ok(block.map_err(errors::ledger)?.hash().to_string())).collect::<Result<Vec<_>>>()
+        blocks.map(|block| Ok(block?.hash().to_string())).collect::<Result<Vec<_>>>()
     });
     hashes.await.map(Json).into_response()
 }
@@ -295,7 +295,7 @@ async fn inventory(State(node): Shared, Query(query): Query<After>) -> Response 
 /// Send a final transaction.
 async fn transaction(State(node): Shared, Path(id): Path<String>) -> Response {
     let found = blocking(move || {
-        let logged = node.ledger().transaction(&hash_in(&id)?).map_err(errors::ledger)?;
+        let logged = node.ledger().transaction(&hash_in(&id)?)?;
         let found = logged.filter(|logged| logged.block.is_some()).and_then(|logged| logged.transaction);
         found.map(|found| found.to_bytes()).ok_or_else(|| Error::new(Kind::NotFound, "there is no such transaction"))
     });

@@ -16,7 +16,7 @@ use crate::node::buckets::removal::Deletion;
 use crate::node::copies::Copies;
 use crate::node::snapshots;
 use crate::node::versions::Versions;
-use crate::node::{Node, Started, WantedMounts, errors};
+use crate::node::{Node, Started, WantedMounts};
 use crate::notary::Notary;
 use axum::extract::State;
 use axum::http::Uri;
@@ -213,7 +213,7 @@ impl SyncQuery {
         if self.strict {
             synced.check_complete()?;
         }
-        if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str)).map_err(errors::ledger)? {
+        if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str))? {
             let error = Error::new(Kind::Refused, format!("the ledger has refused a change in {name}"));
             return Err(error.hint(format!("wizefs verify {name} names the files that are not recorded")));
         }

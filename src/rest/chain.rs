@@ -11,7 +11,7 @@ use crate::http::behind::wait_for_queued;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, json, segment};
-use crate::node::{Node, errors};
+use crate::node::Node;
 use crate::when::BLOCK_PREFIX;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
@@ -244,7 +244,7 @@ async fn sign(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 async fn print(State(node): State<Arc<Node>>) -> Response {
     lines::document(move |lines| {
         let block = |height| {
-            let block = node.ledger().block(height).map_err(errors::ledger)?;
+            let block = node.ledger().block(height)?;
             let block = block.ok_or_else(|| Error::new(Kind::LedgerDamaged, format!("block {height} is missing")))?;
             Ok(OldBlock { node: &node, block })
         };
@@ -264,7 +264,7 @@ async fn block(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     reply(move || {
         let text = String::from_utf8_lossy(&crate::http::rest_of(&uri, 1)).into_owned();
         let found = match hash_of(&text) {
-            Some(hash) => node.ledger().block_by_hash(&hash).map_err(errors::ledger)?,
+            Some(hash) => node.ledger().block_by_hash(&hash).map_err(Error::from)?,
             None => None,
         };
         let block = found.map(|block| serde_json::to_value(OldBlock { node: &node, block })).transpose();
@@ -302,7 +302,7 @@ struct OldBlock<'a> {
 impl Serialize for OldBlock<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
         let header = &self.block.header;
-        let transaction = |index| self.node.ledger().transaction_at(index).map_err(errors::ledger);
+        let transaction = |index| self.node.ledger().transaction_at(index).map_err(Error::from);
         let transactions = || (header.first_index..header.log_size).filter_map(|index| transaction(index).transpose());
         let mut fields = serializer.serialize_map(Some(6))?;
         fields.serialize_entry("Hash", &STANDARD.encode(self.block.hash().0))?;

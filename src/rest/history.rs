@@ -218,7 +218,7 @@ async fn forget(
 
         let api::Warned { reply, warning_list } = node.forget(&txid, query.dry_run)?;
         let bucket = match transaction.as_ref().and_then(|it| it.file()) {
-            Some(change) => node.ledger().bucket(&change.bucket).map_err(crate::node::errors::ledger)?,
+            Some(change) => node.ledger().bucket(&change.bucket)?,
             None => None,
         };
         let Some(bucket) = bucket else {

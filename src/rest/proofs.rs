@@ -9,12 +9,12 @@ use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, blocking, segment, target};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Action;
 use crate::node::chain::history::Names;
 use crate::node::chain::proofs::ProofRequest;
 use crate::node::past::{PastProof, PastTree, Pending, Scope};
 use crate::node::versions::unwatched;
-use crate::node::{Node, errors};
 use crate::proof_check::dated_part;
 use crate::text_file;
 use axum::body::{Body, Bytes};
@@ -241,7 +241,7 @@ fn hashes_or_entries(node: &Node, caller: &Caller, level: &str, number: u64, wid
         _ => None,
     };
     if let Some(bundle) = bundle {
-        return Ok(match bundle.map_err(errors::ledger)? {
+        return Ok(match bundle? {
             Bundle::Absent => None,
             Bundle::Erased { index } => Some(Tile::Erased(index)),
             Bundle::Entries(bytes) => {
@@ -251,7 +251,7 @@ fn hashes_or_entries(node: &Node, caller: &Caller, level: &str, number: u64, wid
         });
     }
     let Some(level) = plain(level).filter(|level| *level < 64) else { return Ok(None) };
-    Ok(node.ledger().tile(level as u8, number, width).map_err(errors::ledger)?.map(Tile::Bytes))
+    Ok(node.ledger().tile(level as u8, number, width)?.map(Tile::Bytes))
 }
 
 /// Refuse a bundle that would tell the client the names of contacts. No other bytes have the hashes of its entries.
@@ -261,7 +261,7 @@ fn expect_no_mail(node: &Node, caller: &Caller, number: u64, width: usize) -> Re
     }
     let (first, mut names) = (number * FULL as u64, Names::new(caller));
     for index in first..first + width as u64 {
-        let Some(logged) = node.ledger().transaction_at(index).map_err(errors::ledger)? else { continue };
+        let Some(logged) = node.ledger().transaction_at(index)? else { continue };
         if names.is_withheld(node, &logged)? {
             let error = Error::new(Kind::Unauthorised, format!("entry {index} is about the owner's messages"));
             return Err(error.hint("the hashes of the log need no other role, but its entries need the role owner"));

@@ -6,7 +6,7 @@ use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
 use crate::node::exclusions::Exclusions;
-use crate::node::{Finished, Foreign, Node, WantedMounts, errors};
+use crate::node::{Finished, Foreign, Node, WantedMounts};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker};
 use std::ops::ControlFlow;
@@ -129,7 +129,7 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
         stuck: None,
         keeps: false,
     };
-    let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored).map_err(errors::fs)?);
+    let (entry, found) = (check.entry(&stored)?, check.fs.inspect(&stored)?);
     let _has_contents = check.path(&stored, entry, found, None)?;
     Ok(findings)
 }

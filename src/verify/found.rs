@@ -3,12 +3,12 @@
 use super::recorded::expectation;
 use super::{Check, Verdict};
 use crate::api::{Difference, Finding};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::name::bucket_path;
 use crate::node::chain::marks::{Marks, is_foreign};
 use crate::node::copies::Copies;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use wizefs_fs::{AnyBucket, BucketPath, FsError, Purpose};
 use wizefs_ledger::Entry;
 
@@ -41,7 +41,7 @@ impl Check<'_> {
         };
 
         match done.and_then(|()| self.fs.drain()) {
-            Err(error @ FsError::Interrupted) => return Err(errors::fs(error)),
+            Err(error @ FsError::Interrupted) => return Err(Error::from(error)),
             // The difference is reported in any case.
             Err(error) => tracing::debug!(%path, %error, "a difference is not kept"),
             Ok(()) => {}
@@ -96,7 +96,7 @@ pub(super) fn update_finding(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, f
     }
 
     let stored = bucket.stored_path(&bucket_path(&finding.path.bytes())?)?;
-    let entry = node.ledger().entry(&bucket.id, &tree_path(&stored)?).map_err(errors::ledger)?;
+    let entry = node.ledger().entry(&bucket.id, &tree_path(&stored)?)?;
     let logged = entry.filter(is_foreign).map(|entry| node.logged(&entry.content_txid())).transpose()?.flatten();
     if is_recorded_edit(fs, &stored)
         && logged.is_some_and(|logged| logged.block.is_none() || logged.block > finding.block)

@@ -8,7 +8,7 @@ use crate::name::BucketName;
 use crate::node::copies::Copies;
 use crate::node::exclusions::{Excluder, Exclusions};
 use crate::node::health::check_times::{CheckTimes, Target};
-use crate::node::{Finished, Node, errors};
+use crate::node::{Finished, Node};
 use std::cell::RefCell;
 use std::fs::File;
 use std::ops::ControlFlow;
@@ -70,7 +70,7 @@ impl<'a> Pass<'a> {
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
         let fs = used.stored();
         let stored = place_on_disk(&used, path)?;
-        fs.drain().map_err(errors::fs)?;
+        fs.drain()?;
 
         let reads_disk = position.is_some() || CheckTimes::of(node).is_cache_old(name);
         if reads_disk

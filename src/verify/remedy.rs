@@ -5,7 +5,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
 use crate::node::chain::marks::Marks;
 use crate::node::past::databases::journals_of;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use rustix::io::Errno;
 use wizefs_fs::{BucketPath, FoundKind, Mark};
 use wizefs_ledger::Entry;
@@ -35,7 +35,7 @@ pub(super) fn remedy(
     let at = bucket.tree_path(path)?;
     let mut is_marked = false;
 
-    if let Some(entry) = node.ledger().entry(&bucket.id, &at).map_err(errors::ledger)? {
+    if let Some(entry) = node.ledger().entry(&bucket.id, &at)? {
         is_marked = marks.mark(&entry)? == Mark::Damaged;
         // If a kept edit is lost or damaged, that edit comes back.
         let is_lost =
@@ -60,7 +60,7 @@ pub(super) fn remedy(
 /// The disk cannot read a file that programs have written since its last version.
 fn for_unreadable(node: &Node, bucket: &OpenBucket, path: &BucketPath, is_named: bool) -> Result<Remedy> {
     let at = bucket.tree_path(path)?;
-    let good = match node.ledger().entry(&bucket.id, &at).map_err(errors::ledger)? {
+    let good = match node.ledger().entry(&bucket.id, &at)? {
         Some(entry) => Marks::of(node.ledger(), &bucket.id).last_hashed(&entry, &at)?,
         None => None,
     };
@@ -84,7 +84,7 @@ fn undoing_writes(node: &Node, bucket: &OpenBucket, path: &BucketPath, good: Ent
             Ok(Some(found)) if found.size > 0 || found.kind == FoundKind::Unreadable => {}
             Ok(_) => continue,
             Err(error) if error.errno() == Errno::NAMETOOLONG => continue,
-            Err(error) => return Ok(Remedy::Refused(errors::cannot("inspect", name, &journal, error))),
+            Err(error) => return Ok(Remedy::Refused(Error::cannot("inspect", name, &journal, error))),
         }
 
         let folder = path.split_last().map_or(BucketPath::ROOT, |(folder, _)| folder);

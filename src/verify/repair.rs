@@ -10,7 +10,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::OpenBucket;
 use crate::node::copies::Copies;
 use crate::node::versions::{Versions, unwatched};
-use crate::node::{Node, Replaced, errors};
+use crate::node::{Node, Replaced};
 use std::collections::BTreeSet;
 use wizefs_fs::{AnyBucket, BucketPath};
 
@@ -119,7 +119,7 @@ fn other_names(bucket: &OpenBucket, found: &[Finding]) -> Result<Vec<BucketPath>
         let path = bucket_path(&finding.path.bytes())?;
         // A missing file has no links.
         if let Ok((inode, 2..)) = stored.inode_at(&bucket.stored_path(&path)?) {
-            let names = stored.paths_of(inode, usize::MAX).map_err(errors::fs)?;
+            let names = stored.paths_of(inode, usize::MAX)?;
             links.extend(names.iter().map(|name| bucket.opened_path(name)));
         }
         known.insert(path);

@@ -1,9 +1,9 @@
 //! Gives a copy the group, the permissions and the ACLs of its original, so that nobody else can read it.
 
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::{Action, Caller};
-use crate::node::{Node, errors};
 use wizefs_fs::{BucketPath, Metadata, Replacing, Restoring, Source};
 
 /// The copy keeps its owner.
@@ -17,7 +17,7 @@ pub(super) fn give(
     let bucket = node.bucket(name)?;
     let fs = bucket.fs()?;
     let stored = bucket.stored_path(path)?;
-    let failed = |error| errors::cannot("set the permissions of", name, path, error);
+    let failed = |error| Error::cannot("set the permissions of", name, path, error);
 
     let files = Restoring::of(&fs).map_err(failed)?;
     let present = files.metadata(&stored).map_err(failed)?;

@@ -73,7 +73,7 @@ impl DavFile for Reading {
             }
             let last = self.at.saturating_add(count as u64 - 1).min(self.content.size() - 1);
             let mut pieces = self.content.pieces(self.at, last);
-            let read = blocking(move || pieces.next_piece().map_err(crate::node::errors::fs)).await;
+            let read = blocking(move || pieces.next_piece().map_err(Error::from)).await;
             let piece = read.map_err(|error| dav_error(&error))?.map(Bytes::from_owner).unwrap_or_default();
             self.at += piece.len() as u64;
             Ok(piece)

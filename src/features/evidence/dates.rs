@@ -2,7 +2,7 @@
 
 use crate::error::{Error, Kind, Result};
 use crate::features::shards::Shards;
-use crate::node::{Node, errors};
+use crate::node::Node;
 use crate::package::excerpt::{Date, DateKind};
 use crate::proof_check::dated_part;
 use wizefs_ledger::proof::TimeLine;
@@ -23,7 +23,7 @@ impl Signer {
     pub(in crate::features) fn first(node: &Node, kind: DateKind, index: u64) -> Result<Vec<Signer>> {
         let mut all: Vec<Signer> = match kind {
             DateKind::Voters => {
-                let blocks = node.ledger().first_certified_blocks(index).map_err(errors::ledger)?;
+                let blocks = node.ledger().first_certified_blocks(index)?;
                 blocks.into_iter().map(Signer::Voters).collect()
             }
             DateKind::Anchor => Shards::of(node).first_anchors(index + 1)?.into_iter().map(Signer::MainChain).collect(),
@@ -49,7 +49,7 @@ impl Signer {
 
     pub(in crate::features) fn date(&self, node: &Node) -> Result<Date> {
         let (kind, line) = match self {
-            Signer::Voters(block) => (DateKind::Voters, node.ledger().stake_line(block).map_err(errors::ledger)?),
+            Signer::Voters(block) => (DateKind::Voters, node.ledger().stake_line(block)?),
             Signer::MainChain(anchor) => (DateKind::Anchor, anchor.to_line()),
         };
         Ok(Date { kind, second: self.second(), line })
@@ -69,8 +69,8 @@ pub(super) fn add_to(node: &Node, proof: &mut String) -> Result<()> {
                 continue;
             }
 
-            let path = node.ledger().consistency_proof(size, own.size).map_err(errors::ledger)?.path;
-            let root = node.ledger().log_root(size).map_err(errors::ledger)?.unwrap_or_default();
+            let path = node.ledger().consistency_proof(size, own.size)?.path;
+            let root = node.ledger().log_root(size)?.unwrap_or_default();
             *proof += &TimeLine::new(Checkpoint { size, root, ..own.clone() }, path, line.into()).to_earlier_text();
         }
     }

@@ -7,7 +7,6 @@ use crate::api::{self, ExportRecord, PackageFacts, PackageFile};
 use crate::error::{Error, Kind, Result};
 use crate::features::evidence;
 use crate::features::witnesses::Witnesses;
-use crate::node::errors;
 use crate::package::exceptions::{Code, Exceptions};
 use crate::package::excerpt::{self, Line};
 use crate::package::names::Namer;
@@ -167,7 +166,7 @@ impl Bag<'_> {
     }
 
     fn entry(&self, index: u64) -> Result<(TxId, Transaction)> {
-        match self.export.node.ledger().bare_transaction_at(index).map_err(errors::ledger)? {
+        match self.export.node.ledger().bare_transaction_at(index)? {
             Some(entry) => Ok(entry),
             None => Err(Error::new(Kind::Busy, "an entry was erased during the export").hint("export it again")),
         }

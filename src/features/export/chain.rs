@@ -2,10 +2,9 @@
 
 use super::Export;
 use super::choice::Choice;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::features::evidence::dates::Signer;
 use crate::features::shards::Shards;
-use crate::node::errors;
 use crate::package::excerpt::DateKind;
 use std::collections::{BTreeMap, HashSet};
 use wizefs_ledger::{Body, Label, PublicKey};
@@ -20,25 +19,25 @@ impl Choice {
         self.authors
             .iter()
             .chain([ledger.own().public()])
-            .map(|key| ledger.first_key(key).map_err(errors::ledger))
+            .map(|key| ledger.first_key(key).map_err(Error::from))
             .collect()
     }
 
     /// Add the lists of nodes and the rotations of keys that identify the authors and the exporter.
     pub(super) fn add_members(&mut self, export: &Export) -> Result<()> {
         let ledger = export.node.ledger();
-        let was_staked = !ledger.stake_keys().map_err(errors::ledger)?.is_empty();
+        let was_staked = !ledger.stake_keys()?.is_empty();
         if !was_staked && !export.is_alone && Shards::of(&export.node).first_anchors(0)?.is_empty() {
             return Ok(());
         }
 
-        let wallet_of = |key: &PublicKey| ledger.first_key(key).map_err(errors::ledger);
+        let wallet_of = |key: &PublicKey| ledger.first_key(key).map_err(Error::from);
         let wallets = self.wallets(export)?;
         let creation = self.entries.first().copied().unwrap_or_default();
 
         // For each wallet, one list that has it, and one for each name that voters have given it since the creation.
         let mut lists: BTreeMap<PublicKey, Vec<(u64, Option<Label>)>> = BTreeMap::new();
-        for (index, body) in ledger.membership_entries().map_err(errors::ledger)? {
+        for (index, body) in ledger.membership_entries()? {
             match body {
                 Body::Rotate(handover) if wallets.contains(&wallet_of(&handover.old)?) => {
                     self.entries.insert(index);

@@ -5,7 +5,6 @@ use super::part::{Absence, Part, Shown};
 use crate::error::{Error, Kind, Result};
 use crate::features::witnesses::Witnesses;
 use crate::node::chain::notes::{Note, Notes};
-use crate::node::errors;
 use crate::node::snapshots::Snapshots;
 use crate::notary::Notary;
 use crate::package::excerpt::Date;
@@ -54,7 +53,7 @@ pub(super) struct Choice {
 
 /// A hash of the log, which the ledger must have.
 pub(super) fn expect_hash(found: std::result::Result<Option<Hash>, LedgerError>) -> Result<Hash> {
-    found.map_err(errors::ledger)?.ok_or_else(|| Error::new(Kind::LedgerDamaged, "the ledger lacks a hash of its log"))
+    found?.ok_or_else(|| Error::new(Kind::LedgerDamaged, "the ledger lacks a hash of its log"))
 }
 
 /// The log as it was at this size.
@@ -84,7 +83,7 @@ pub(super) fn visit(
             }
             *result.as_ref().unwrap_or(&ControlFlow::Break(()))
         });
-    visited.map_err(errors::ledger).and(result.map(drop))
+    visited.map_err(Error::from).and(result.map(drop))
 }
 
 /// The change in a transaction, unless a former home has stated it too late. Under rules 1 it is in the log then, but has changed nothing.
@@ -95,9 +94,7 @@ pub(super) fn change_in<'t>(
 ) -> Result<Option<&'t FileBody>> {
     let ledger = export.node.ledger();
     let is_void = match logged.index {
-        Some(index) if ledger.nodes().is_some() => {
-            export.then.past.is_too_late(ledger, index).map_err(errors::ledger)?
-        }
+        Some(index) if ledger.nodes().is_some() => export.then.past.is_too_late(ledger, index)?,
         _ => false,
     };
     Ok(transaction.file().filter(|_| !is_void))
@@ -155,7 +152,7 @@ impl Reader<'_> {
 
         part.skip_from(before);
         while let Some(index) = self.part.as_mut().and_then(Part::next) {
-            self.read_at(export.node.ledger().transaction_at(index).map_err(errors::ledger)?)?;
+            self.read_at(export.node.ledger().transaction_at(index)?)?;
         }
         self.read_at(export.node.logged(&export.then.id)?.filter(|creation| creation.index < Some(before)))
     }
@@ -211,7 +208,7 @@ impl Choice {
     fn add_actors(&mut self, export: &Export, logged: &Logged) -> Result<()> {
         /// No record of actors has more bytes.
         const RECORD_BYTES: u64 = 16 * 1024;
-        let record = self.records.of(export.node.attribution(), logged).map_err(errors::ledger)?;
+        let record = self.records.of(export.node.attribution(), logged)?;
         if record.and_then(|record| record.index).is_some_and(|index| self.entries.insert(index)) {
             self.bytes += RECORD_BYTES;
         }
@@ -241,7 +238,7 @@ impl Choice {
         })?;
 
         // The package states erasures after its moment in another way.
-        let erased = |end: u64| export.then.past.last_erased(ledger, end).map_err(errors::ledger);
+        let erased = |end: u64| export.then.past.last_erased(ledger, end).map_err(Error::from);
         if erased(export.then.end)? < Some(self.last_change) && erased(end)? >= Some(export.then.end) {
             return Ok(end);
         }
@@ -270,8 +267,8 @@ impl Choice {
 
     fn add_statements(&mut self, export: &Export) -> Result<()> {
         let (witnesses, ledger) = (Witnesses::of(&export.node), export.node.ledger());
-        let last = ledger.transaction_at(self.entries.last().copied().unwrap_or_default()).map_err(errors::ledger)?;
-        let proof = last.map(|last| ledger.prove(&last.txid)).transpose().map_err(errors::ledger)?.flatten();
+        let last = ledger.transaction_at(self.entries.last().copied().unwrap_or_default())?;
+        let proof = last.map(|last| ledger.prove(&last.txid)).transpose()?.flatten();
         self.warnings = witnesses.confirm(&mut proof.map(|proof| proof.to_text()))?.warnings;
         let trusted = Trusted::new(Policy::default());
         for txid in witnesses.first_statements(&self.entries, &self.wallets(export)?)? {

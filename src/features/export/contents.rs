@@ -3,9 +3,9 @@
 use super::Export;
 use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result, listed};
+use crate::node::Foreign;
 use crate::node::past::PastFound;
 use crate::node::versions::Versions;
-use crate::node::{Foreign, errors};
 use crate::package::exceptions::Code;
 use std::ops::ControlFlow;
 use wizefs_fs::Verified;
@@ -19,9 +19,7 @@ impl Export {
     pub(super) fn walk(&self, visit: &mut dyn FnMut(&TreePath, &Entry) -> Result<()>) -> Result<()> {
         let (ledger, top) = (self.node.ledger(), &self.top.stored_path);
         // `self.top` has the last known content of a file that was open, and not its entry.
-        if let Some(entry) =
-            self.then.past.entry(ledger, self.then.end, top).map_err(errors::ledger)?.filter(|_| self.is_part())
-        {
+        if let Some(entry) = self.then.past.entry(ledger, self.then.end, top)?.filter(|_| self.is_part()) {
             visit(top, &entry)?;
         }
         let mut visited = Ok(());
@@ -29,7 +27,7 @@ impl Export {
             visited = visit(path, entry);
             if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        walked.map_err(errors::ledger).and(visited)
+        walked.map_err(Error::from).and(visited)
     }
 
     /// Returns the bytes of all contents. Unless the export may be partial, it is refused if one is not there.
@@ -157,7 +155,7 @@ impl Export {
                 }
                 Err(error) => {
                     let message = format!("{} changed during the export", self.then.opened_path(path));
-                    return Err(Error { message, ..errors::fs(error) }.hint("export it again"));
+                    return Err(Error { message, ..Error::from(error) }.hint("export it again"));
                 }
             }
         }

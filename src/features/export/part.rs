@@ -5,8 +5,7 @@
 //! its path stays out, and the package says when.
 
 use super::Export;
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::package::moved::Moved;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::{ControlFlow, Range};
@@ -62,8 +61,8 @@ impl<'a> Part<'a> {
         Ok(Part {
             export,
             top,
-            document: past.document(ledger, export.then.end, top).map_err(errors::ledger)?,
-            candidates: past.transactions_near(ledger, top).map_err(errors::ledger)?,
+            document: past.document(ledger, export.then.end, top)?,
+            candidates: past.transactions_near(ledger, top)?,
             fates: BTreeMap::new(),
             arriving: HashSet::new(),
             absence: None,
@@ -134,7 +133,7 @@ impl<'a> Part<'a> {
     fn step_over_beginning(&mut self, logged: &Logged, change: &FileBody) -> Result<Vec<(TxId, Cause, FileOp)>> {
         let (ledger, past, top) = (self.export.node.ledger(), &self.export.then.past, self.top);
         let index = logged.index.unwrap_or_default();
-        let entry_at = |end| past.entry(ledger, end, top).map_err(errors::ledger);
+        let entry_at = |end| past.entry(ledger, end, top).map_err(Error::from);
 
         let mut effects = Vec::new();
         if self.absence.is_none() {
@@ -150,9 +149,7 @@ impl<'a> Part<'a> {
         let returns = match entry_at(index)?.map(|left| left.directory_id()) {
             None => false,
             Some(Some(folder)) => self.arriving.contains(&folder),
-            Some(None) => {
-                self.document.is_some() && past.document(ledger, index, top).map_err(errors::ledger)? == self.document
-            }
+            Some(None) => self.document.is_some() && past.document(ledger, index, top)? == self.document,
         };
         if let Some(mut absence) = self.absence.take_if(|_| returns) {
             absence.indexes.start = index;
@@ -176,14 +173,14 @@ impl<'a> Part<'a> {
             return Ok(false);
         }
         let (ledger, past) = (self.export.node.ledger(), &self.export.then.past);
-        let document_at = |end| past.document(ledger, end, self.top).map_err(errors::ledger);
+        let document_at = |end| past.document(ledger, end, self.top).map_err(Error::from);
         Ok(document_at(index + 1)?.or(document_at(index)?) != self.document)
     }
 
     /// The operations that create what a change has moved to `top`. The contents of a folder that only passes through stay out.
     fn arrivals(&self, index: u64, top: &TreePath, cause: Cause) -> Result<Vec<(TxId, Cause, FileOp)>> {
         let (ledger, past) = (self.export.node.ledger(), &self.export.then.past);
-        let first = past.entry(ledger, index + 1, top).map_err(errors::ledger)?;
+        let first = past.entry(ledger, index + 1, top)?;
         let mut entries = Vec::from_iter(first.map(|entry| (top.clone(), entry)));
         let walked = past.walk(ledger, index + 1, top, &mut |path, entry| {
             if self.fates.contains_key(path.as_bytes()) || self.fate_of(path) == Fate::Stays {
@@ -191,7 +188,7 @@ impl<'a> Part<'a> {
             }
             ControlFlow::Continue(())
         });
-        walked.map_err(errors::ledger)?;
+        walked?;
 
         let arrival = |(path, entry): (TreePath, Entry)| {
             let (cause, op) = match &entry.node {

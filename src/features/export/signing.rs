@@ -8,7 +8,6 @@ use crate::error::{Error, Kind, Result};
 use crate::features::evidence::{self, Anchor};
 use crate::features::witnesses::Witnesses;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::package::{GROWTH, PROOF, SIGNATURE};
 use crate::proof_check::dated_part;
 use crate::warning::{self, Warning};
@@ -57,7 +56,7 @@ impl Export {
     /// The record as a transaction. No wallet reaches its sequence number, so nobody can add it to the log.
     fn unlogged(&self, pair: Pair) -> Result<Vec<u8>> {
         let ledger = self.node.ledger();
-        let wallet = ledger.final_signer().map_err(errors::ledger)?;
+        let wallet = ledger.final_signer()?;
         let envelope = Envelope::Authored(Authored {
             author: *wallet.public(),
             sequence: u64::MAX,
@@ -71,7 +70,7 @@ impl Export {
 
     fn prove(&self, txid: TxId, size: u64) -> Result<Signed> {
         let ledger = self.node.ledger();
-        let mut proof = ledger.prove(&txid).map_err(errors::ledger)?.ok_or_else(not_final)?;
+        let mut proof = ledger.prove(&txid)?.ok_or_else(not_final)?;
         proof.checkpoint = Cluster::of(&self.node).cosigned(&proof.checkpoint);
         let mut proof = proof.to_text();
         let mut warnings = evidence::finish(&self.node, &mut [&mut proof], Anchor::Newest)?.warnings;
@@ -85,8 +84,8 @@ impl Export {
         }
 
         let signed = Checkpoint::unchecked(&note).map_err(|_| not_final())?;
-        let path = ledger.consistency_proof(size, signed.size).map_err(errors::ledger)?.path;
-        let checkpoint = ledger.note_at(signed.size).map_err(errors::ledger)?.ok_or_else(not_final)?;
+        let path = ledger.consistency_proof(size, signed.size)?.path;
+        let checkpoint = ledger.note_at(signed.size)?.ok_or_else(not_final)?;
         let growth = ConsistencyFile { old: size, path, checkpoint }.to_text();
         Ok(Signed { txid, files: vec![(GROWTH, growth), (PROOF, proof)], warnings })
     }

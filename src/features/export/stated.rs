@@ -8,10 +8,10 @@ use crate::api::NoteRecord;
 use crate::error::Result;
 use crate::features::evidence;
 use crate::name::bucket_path;
+use crate::node::Foreign;
 use crate::node::chain::notes::Notes;
 use crate::node::past::databases::journals_of;
 use crate::node::snapshots::Snapshots;
-use crate::node::{Foreign, errors};
 use crate::package::exceptions::{Code, Exceptions};
 use crate::package::table;
 use crate::warning::{self, Warning};
@@ -80,7 +80,7 @@ impl Export {
 
         let (differences, is_compared) = self.differences();
         // After a recovery, the home may be no member any more.
-        let bucket = self.node.ledger().bucket_named(self.then.name.as_str()).map_err(errors::ledger)?;
+        let bucket = self.node.ledger().bucket_named(self.then.name.as_str())?;
         let is_home = bucket.is_some_and(|bucket| bucket.record.owner == *self.node.ledger().own().public());
         stated.flag(Code::NotCompared, !is_compared || !is_home);
         if is_compared {
@@ -110,11 +110,11 @@ impl Export {
         let ledger = self.node.ledger();
         let top = &self.top.stored_path;
         let parents: HashSet<TreePath> = above(top).skip(1).collect();
-        let near = self.then.past.transactions_near(ledger, top).map_err(errors::ledger)?;
+        let near = self.then.past.transactions_near(ledger, top)?;
 
         let mut changes: HashSet<u64> = HashSet::new();
         for index in near.range(..self.then.end).filter(|index| !choice.entries.contains(index)) {
-            let Some(logged) = ledger.transaction_at(*index).map_err(errors::ledger)? else { continue };
+            let Some(logged) = ledger.transaction_at(*index)? else { continue };
             let Some(change) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { continue };
             let (path, other) = change.op.paths();
             let is_near = |path: &TreePath| path.below(top).is_some() || (other.is_some() && parents.contains(path));
@@ -194,10 +194,10 @@ impl Export {
 
     fn state_bucket(&self, stated: &mut Exceptions) -> Result<()> {
         let ledger = self.node.ledger();
-        for lifetime in ledger.buckets_ever_named(self.then.name.as_str()).map_err(errors::ledger)? {
+        for lifetime in ledger.buckets_ever_named(self.then.name.as_str())? {
             stated.flag(Code::Deleted, lifetime.id == self.then.id && lifetime.deleted.is_some());
         }
-        stated.count(Code::Namesakes, ledger.count_namesakes(&self.then.id).map_err(errors::ledger)?);
+        stated.count(Code::Namesakes, ledger.count_namesakes(&self.then.id)?);
         for (pattern, since_us, until_us) in self.exclusions.periods() {
             let until = until_us.map_or_else(String::new, |time_us| format!(" {}", table::time(time_us)));
             let pattern = table::shown(pattern.as_bytes());
@@ -211,7 +211,7 @@ impl Export {
         stated.flag(Code::NotSnapshot, has_snapshots && !self.then.moment.has_existed && !self.then.moment.is_earlier);
 
         // The numbers in a whole history show its erasures.
-        let erased = self.then.past.last_erased(ledger, u64::MAX).map_err(errors::ledger)?;
+        let erased = self.then.past.last_erased(ledger, u64::MAX)?;
         stated.flag(Code::Erasures, erased.is_some_and(|index| self.is_part() || index >= self.then.end));
         if self.is_part() {
             for note in Notes::of(&self.node).all(self.then.id) {

@@ -7,7 +7,6 @@ use crate::features::mail::format::content::{FileNote, Source};
 use crate::features::mail::format::letter::FILES;
 use crate::name::{BucketName, bucket_path};
 use crate::node::Node;
-use crate::node::errors;
 use crate::node::files::existing;
 use crate::proof_check::slice;
 use sha2::{Digest, Sha256};
@@ -84,9 +83,7 @@ impl<'a> Mail<'a> {
         while let Some((path, kind)) = open.pop() {
             match kind {
                 FoundKind::Directory => {
-                    open.extend(
-                        fs.list(&path).map_err(errors::fs)?.into_iter().rev().map(|found| (found.path, found.kind)),
-                    );
+                    open.extend(fs.list(&path)?.into_iter().rev().map(|found| (found.path, found.kind)));
                 }
                 FoundKind::Symlink | FoundKind::Special => {
                     left.push(format!("{name}/{path} was left out: it is not a regular file"));
@@ -143,7 +140,7 @@ impl<'a> Mail<'a> {
             crate::features::evidence::release(self.node)?;
             (note.proof, note.open) = (proof.proof, proof.open);
             if let Some([first, last]) = note.range {
-                let slice = content.slice(first, last).map_err(errors::fs)?;
+                let slice = content.slice(first, last)?;
                 let note = FileNote { slice: Some(slice.len() as u64), ..note };
                 return Ok(Attachment { note, mtime_ns, source, content: Box::new(Cursor::new(slice)) });
             }
@@ -168,7 +165,7 @@ fn pieces(content: &Verified, range: Option<[u64; 2]>) -> Pieces {
 
 fn sha256(mut pieces: Pieces) -> Result<String> {
     let mut hash = Sha256::new();
-    while let Some(piece) = pieces.next_piece().map_err(errors::fs)? {
+    while let Some(piece) = pieces.next_piece()? {
         hash.update(&*piece);
     }
     Ok(api::hex(&hash.finalize()))

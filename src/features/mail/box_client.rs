@@ -5,7 +5,6 @@ use super::format::box_protocol::{
 };
 use super::format::is_hex;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::web::{WebClient, cause, is_upgrade, location, pause_after, web_url};
 use bytes::Bytes;
 use http_body::Frame;
@@ -76,7 +75,7 @@ impl BoxClient {
         let mut reply = self.ask(Method::POST, &query, "", &|| self.body(letter.all()), STORING);
         // A web server may also just hang up on a request that is too large.
         if takes_parts && reply.as_ref().is_err_and(|error| matches!(error.kind, Kind::TooLarge | Kind::Failed)) {
-            letter.check().map_err(errors::fs)?;
+            letter.check()?;
             let (query, _) = stamped()?;
             reply = (0..size).step_by(PART_BYTES as usize).try_fold(Body::default(), |_, at| {
                 let part = || self.body(letter.pieces(at, size.min(at + PART_BYTES) - 1));

@@ -12,7 +12,7 @@ use crate::features::mail::format::letter::{Note, NoteKind};
 use crate::features::mail::format::signed::Signed;
 use crate::features::mail::format::{json_line, now, random};
 use crate::node::cluster::Cluster;
-use crate::node::{errors, own_name};
+use crate::node::own_name;
 use jiff::{SignedDuration, Timestamp};
 use wizefs_ledger::Wallet;
 use zeroize::Zeroizing;
@@ -60,7 +60,7 @@ impl Me<'_> {
 impl Mail<'_> {
     /// The key that signs cards and letters.
     pub(super) fn mail_signer(&self) -> Result<Wallet> {
-        self.node.ledger().final_signer().map_err(errors::ledger)
+        Ok(self.node.ledger().final_signer()?)
     }
 
     /// This root with its present card. The bucket and the keys are created on first use.
@@ -96,7 +96,7 @@ impl Mail<'_> {
         if keys.name.is_empty() {
             keys.name = own_name().to_string();
         }
-        let handovers = self.node.ledger().handovers(wallet.public()).map_err(errors::ledger)?;
+        let handovers = self.node.ledger().handovers(wallet.public())?;
         let used = keys.boxes.last().map(|line| BoxAddress::of_line(line)).transpose()?;
         let card = Card {
             v: 1,

@@ -14,7 +14,6 @@ use crate::features::mail::format::card::Card;
 use crate::features::mail::format::letter::{self, Note, NoteKind};
 use crate::features::mail::format::signed::Signed;
 use crate::features::mail::format::{json_line, now, sealing};
-use crate::node::errors;
 use std::io::Read;
 
 const OUTBOX: &str = ".outbox";
@@ -136,7 +135,7 @@ impl Me<'_> {
             let until = (queued.deadline != i64::MAX).then_some(queued.deadline);
             match client.post(&self.claim(queued.kind, queued), &content, until) {
                 // Damage on this disk looks like a broken connection.
-                Err(error) if error.kind == Kind::Failed => content.check().map_err(errors::fs).and(Err(error)),
+                Err(error) if error.kind == Kind::Failed => content.check().map_err(Error::from).and(Err(error)),
                 posted => posted,
             }
         });

@@ -6,7 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::features::mail::format::letter::NOTE_BYTES;
 use crate::name::{BucketName, bucket_path};
 use crate::node::access::Caller;
-use crate::node::{Conditions, Node, PutOptions, errors};
+use crate::node::{Conditions, Node, PutOptions};
 use std::io::Read;
 use wizefs_fs::listing::Part;
 use wizefs_fs::{FoundKind, Verified};
@@ -54,7 +54,7 @@ impl<'a> Store<'a> {
     pub(super) fn list_if(&self, folder: &str, is_wanted: &dyn Fn(&str) -> bool) -> Result<Vec<Item>> {
         let wanted = Part { wants: &|name| name.to_str().is_some_and(is_wanted), ..Part::ALL };
         let listed = self.node.bucket(&self.bucket)?.fs()?.list_part(&bucket_path(folder.as_bytes())?, &wanted);
-        let (found, _) = if_there(listed.map_err(errors::fs))?.unwrap_or_default();
+        let (found, _) = if_there(listed.map_err(Error::from))?.unwrap_or_default();
         let items = found.iter().filter_map(|found| {
             let name = found.path.split_last()?.1.to_str()?.to_owned();
             Some(Item { name, size: found.size, is_folder: found.kind == FoundKind::Directory })

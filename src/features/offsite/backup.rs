@@ -5,8 +5,8 @@ use super::{Offsite, PROOF_TIMEOUT, deletion, problems, round};
 use crate::api::{self, ErrorBody};
 use crate::clock::age;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::versions::{Remote, Versions};
-use crate::node::{Node, errors};
 use crate::offsite::settings::{DEFAULT_AWAY, Settings};
 use crate::offsite::waiting::Reason;
 use crate::offsite::{Slot, Stop, Store, Table, identity, notes};
@@ -195,8 +195,7 @@ impl<'a> Backup<'a> {
 
     pub(super) fn has_whole_log(&self) -> Result<bool> {
         let ledger = self.node.ledger();
-        let has_notes = notes::has_any(ledger, notes::CHANGED).map_err(errors::ledger)?
-            || self.slot.has_rows(ledger, Table::Changed, &[]).map_err(errors::ledger)?;
+        let has_notes = notes::has_any(ledger, notes::CHANGED)? || self.slot.has_rows(ledger, Table::Changed, &[])?;
         Ok(!has_notes && Position::load(ledger, self.slot)?.has_all_blocks(ledger))
     }
 

@@ -3,7 +3,6 @@
 use super::Backup;
 use crate::clock::{HOUR, age};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::versions::{Outflow, Uploader};
 use crate::offsite::Stop;
 use std::sync::atomic::Ordering;
@@ -25,7 +24,7 @@ impl Uploader for Outbox<'_> {
         for packs in self.backup.remote().all()?.values() {
             let unsent = packs.spread().unsent;
             waiting += unsent;
-            free = packs.capacity(u64::MAX).map_err(errors::fs)?.saturating_sub(unsent);
+            free = packs.capacity(u64::MAX)?.saturating_sub(unsent);
         }
         if waiting < free / 2 { Ok(()) } else { Err(Error::new(Kind::NoSpace, "the rest follows at the next turn")) }
     }

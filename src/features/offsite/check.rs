@@ -7,9 +7,9 @@ use crate::api::lines::Watch;
 use crate::api::{self, ErrorBody, OffsiteChecked};
 use crate::clock::{DAY, HOUR, WEEK, age};
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::health::incidents;
 use crate::node::versions::{Remote, Versions};
-use crate::node::{Node, errors};
 use crate::offsite::format::{Base, Changes, PackName, SPARE, StoredPack, step_name};
 use crate::offsite::rebuild::Contents;
 use crate::offsite::waiting::Reason;
@@ -331,7 +331,7 @@ impl Backup<'_> {
             return Err(damaged(gap.clone()));
         }
         let tip = rebuilt.tip();
-        let own = self.node.ledger().block(tip.header.height).map_err(errors::ledger)?;
+        let own = self.node.ledger().block(tip.header.height)?;
         let is_same = contents.last_hash == expected.position.previous && contents.packs == expected.stored;
         if !is_same || Some(tip.header.height) < expected.position.height || own != Some(tip) {
             return Err(damaged("the ledger in the store differs from the one here".to_owned()));

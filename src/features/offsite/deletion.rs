@@ -6,7 +6,6 @@ use super::{Offsite, workers};
 use crate::api::{self, ErrorBody};
 use crate::clock::{DAY, age};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::waiting::{Reason, Waiting};
@@ -27,14 +26,14 @@ fn garbage(ledger: &Ledger, slot: Slot) -> Result<BTreeMap<String, Option<u64>>>
     let decode = |(key, value): (Vec<u8>, Vec<u8>)| {
         (String::from_utf8_lossy(&key).into_owned(), value.try_into().ok().map(u64::from_be_bytes))
     };
-    Ok(slot.scan(ledger, Table::Garbage, &[]).map_err(errors::ledger)?.into_iter().map(decode).collect())
+    Ok(slot.scan(ledger, Table::Garbage, &[])?.into_iter().map(decode).collect())
 }
 
 /// Let the next round retry the deletions that the store has refused.
 pub(super) fn retry_refused(ledger: &Ledger, slot: Slot) -> Result<()> {
     let refused = garbage(ledger, slot)?.into_iter().filter(|(_, refused_us)| refused_us.is_some());
     let rows: Vec<Row> = refused.map(|(name, _)| garbage_row(slot, &name, true)).collect();
-    if rows.is_empty() { Ok(()) } else { ledger.write_local(&rows).map_err(errors::ledger) }
+    if rows.is_empty() { Ok(()) } else { ledger.write_local(&rows).map_err(Error::from) }
 }
 
 impl Journal<'_> {
@@ -103,7 +102,7 @@ impl Journal<'_> {
         if remote.packs(&pack.bucket)?.spread().unsent == 0 {
             return Ok(false);
         }
-        let block = self.ledger().block(self.position.height.unwrap_or(0)).map_err(errors::ledger)?;
+        let block = self.ledger().block(self.position.height.unwrap_or(0))?;
         let end = block.map_or(0, |block| block.header.log_size);
         match self.store.read_pack(pack, stored)? {
             PackRead::Intact(bytes) | PackRead::Damaged(_, bytes) => {

@@ -6,8 +6,8 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::buckets::removal::Deletion;
+use crate::node::key_file;
 use crate::node::versions::{Archives, NOTICE_DAYS};
-use crate::node::{errors, key_file};
 use crate::offsite::notes::{self, Erased, KEY_FILES};
 use crate::offsite::waiting::{DAYS, Waiting};
 use crate::warning::{self, Warning};
@@ -33,7 +33,7 @@ impl Offsite<'_> {
     /// The name of the bucket whose packs have this id. It may be deleted.
     pub(crate) fn bucket_name(&self, id: &BucketId) -> Result<Option<BucketName>> {
         for id in [*id, Archives::packs_id(id)] {
-            if let Some(bucket) = self.node.ledger().bucket(&id).map_err(errors::ledger)? {
+            if let Some(bucket) = self.node.ledger().bucket(&id)? {
                 return BucketName::new(bucket.record.name.as_str()).map(Some);
             }
         }
@@ -108,7 +108,7 @@ impl Offsite<'_> {
 
     /// The ids of the packs of all buckets that have had a name, and are deleted or not.
     pub(super) fn ids_of(&self, name: &BucketName, is_chosen: impl Fn(bool) -> bool) -> Result<Vec<BucketId>> {
-        let mut buckets = self.node.ledger().buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+        let mut buckets = self.node.ledger().buckets_ever_named(name.as_str())?;
         buckets.retain(|bucket| is_chosen(bucket.deleted.is_some()));
         Ok(buckets.iter().flat_map(|it| [it.id, Archives::packs_id(&it.id)]).collect())
     }
@@ -151,7 +151,7 @@ impl Backup<'_> {
             }
         }
 
-        let unfollowed = Erased::buckets(self.node.ledger(), self.slot).map_err(errors::ledger)?;
+        let unfollowed = Erased::buckets(self.node.ledger(), self.slot)?;
         if !self.remote().leaving()?.is_empty() {
             places.push("until the notice about its earlier erasures is over (wizefs offsite prune)".to_owned());
         } else if unfollowed.iter().any(|id| bucket.is_none() || ids.contains(id)) {

@@ -7,7 +7,6 @@ use super::Backup;
 use super::deletion::garbage_row;
 use crate::api::{self, ErrorBody, ErrorFields};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::versions::Remote;
 use crate::offsite::format::{
     self, Base, Changes, PackName, Step, StoredObject, StoredPack, Writer, both_names, spare_name, step_name,
@@ -65,7 +64,7 @@ impl Position {
     }
 
     pub(super) fn load(ledger: &Ledger, slot: Slot) -> Result<Position> {
-        let row = ledger.local(&slot.key(Table::Position, &[])).map_err(errors::ledger)?;
+        let row = ledger.local(&slot.key(Table::Position, &[]))?;
         row.and_then(|row| borsh::from_slice(&row).ok()).ok_or_else(|| {
             let error = Error::new(Kind::Refused, "this ledger does not know what its offsite store has");
             error.hint("wizefs offsite add --take-over, with the address of the store")
@@ -137,7 +136,7 @@ impl Health {
 
 impl Backup<'_> {
     pub(super) fn health(&self) -> Result<Health> {
-        let row = self.node.ledger().local(&self.key(Table::Health)).map_err(errors::ledger)?;
+        let row = self.node.ledger().local(&self.key(Table::Health))?;
         Ok(row.and_then(|row| serde_json::from_slice(&row).ok()).unwrap_or_default())
     }
 
@@ -149,7 +148,7 @@ impl Backup<'_> {
         if health == before {
             return Ok(());
         }
-        self.node.ledger().write_local(&[health.row(self.slot)]).map_err(errors::ledger)
+        Ok(self.node.ledger().write_local(&[health.row(self.slot)])?)
     }
 
     /// The key of a table that has one row.
@@ -158,7 +157,7 @@ impl Backup<'_> {
     }
 
     pub(super) fn has_row(&self, table: Table) -> Result<bool> {
-        Ok(self.node.ledger().local(&self.key(table)).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger().local(&self.key(table))?.is_some())
     }
 
     /// Whether the answer to a step is not known.
@@ -171,7 +170,7 @@ pub(super) fn write(ledger: &Ledger, rows: &[Row]) -> Result<()> {
     if rows.is_empty() {
         return Ok(());
     }
-    ledger.write_local(rows).and_then(|()| ledger.sync()).map_err(errors::ledger)
+    Ok(ledger.write_local(rows).and_then(|()| ledger.sync())?)
 }
 
 pub(super) fn other_writer() -> Error {
@@ -450,7 +449,7 @@ impl<'a> Journal<'a> {
         for pack in packs {
             let packs = remote.packs(&pack.bucket)?;
             packs.mark_stored(&pack.name);
-            packs.evict_all().map_err(errors::fs)?;
+            packs.evict_all()?;
         }
         self.remove_pending()
     }

@@ -7,7 +7,6 @@ use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketName, pasted};
 use crate::node::cluster::roaming::Presence;
 use crate::node::copies::Copies;
-use crate::node::errors;
 use crate::node::versions::COPY_IS_BEHIND;
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, DEFAULT_AWAY};
@@ -154,7 +153,7 @@ impl Backup<'_> {
 
     /// Whether all that a store lacks must come from machines that may be away.
     fn presence_of_homes(&self, lacks: &[String]) -> Result<Presence> {
-        for bucket in self.node.ledger().buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger().buckets()? {
             let name = BucketName::new(bucket.record.name.as_str())?;
             let is_lacked = lacks.iter().any(|line| is_about(line, &name));
             if is_lacked && Copies::of(self.node).presence_of_home(&bucket) == Presence::AlwaysOn {
@@ -171,7 +170,7 @@ impl Backup<'_> {
         let mut names: Vec<String> = Vec::new();
         for (id, _) in &announced {
             let Some(name) = Offsite::of(self.node).bucket_name(id)? else { continue };
-            let bucket = self.node.ledger().bucket(id).map_err(errors::ledger)?;
+            let bucket = self.node.ledger().bucket(id)?;
             // Another bucket may have the name of a deleted one.
             let is_deleted = bucket.is_some_and(|bucket| bucket.record.closed);
             names.push(if is_deleted {

@@ -9,7 +9,6 @@ use crate::error::{Error, Kind, Result, listed};
 use crate::node::chain::second_history;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
-use crate::node::errors;
 use crate::node::versions::{Holds, Remote};
 use crate::offsite::format::{Changes, PackName, StoredPack, Writer, step_name};
 use crate::offsite::notes::Erased;
@@ -232,7 +231,7 @@ impl Backup<'_> {
         };
 
         let mut buckets: Vec<String> = Vec::new();
-        for bucket in self.node.ledger().buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger().buckets()? {
             let has_home_elsewhere =
                 Cluster::of(self.node).reachable_others().iter().any(|node| node.wallet == bucket.record.owner);
             let is_stored = contents.packs.keys().any(|pack| pack.bucket == bucket.id);
@@ -246,7 +245,7 @@ impl Backup<'_> {
     /// Whether another ledger has changes of files that this one lacks.
     fn has_unknown_saves(&self, stored: &Ledger) -> Result<bool> {
         for index in (0..stored.size()).rev() {
-            let Some(logged) = stored.transaction_at(index).map_err(errors::ledger)? else { continue };
+            let Some(logged) = stored.transaction_at(index)? else { continue };
             if self.node.logged(&logged.txid)?.is_some() {
                 break;
             }

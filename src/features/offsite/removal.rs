@@ -5,7 +5,6 @@ use crate::api::lines::Watch;
 use crate::api::{self, OffsiteChecked, OffsiteRemoved, VersionsMode};
 use crate::error::{Error, Kind, Result, listed};
 use crate::node::copies::Copies;
-use crate::node::errors;
 use crate::node::versions::{Holds, Versions};
 use crate::offsite::recovery::Recovery;
 use crate::offsite::settings::{self, Settings};
@@ -102,7 +101,7 @@ impl Backup<'_> {
         let shared = if self.has_others() { &[][..] } else { &notes::SHARED };
         let cleared =
             self.slot.clear_rows(ledger).and_then(|()| shared.iter().try_for_each(|it| ledger.clear_local(it)));
-        cleared.and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+        cleared.and_then(|()| ledger.sync())?;
         self.state.is_listed.store(false, Ordering::Relaxed);
 
         settings::remove(root, self.slot)?;

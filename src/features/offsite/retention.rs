@@ -8,7 +8,6 @@ use super::{Backup, round};
 use crate::api;
 use crate::clock::{DAY, age};
 use crate::error::Result;
-use crate::node::errors;
 use crate::node::versions::{Holds, Versions};
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::notes::{self, CLOCK, KEY_FILES};
@@ -26,12 +25,12 @@ pub(super) struct Now {
 
 impl Now {
     pub(super) fn read(ledger: &Ledger) -> Result<Now> {
-        let row = ledger.local(CLOCK).map_err(errors::ledger)?;
+        let row = ledger.local(CLOCK)?;
         let known: TrustedClock = row.and_then(|row| borsh::from_slice(&row).ok()).unwrap_or_default();
         let now_us = api::now_us();
         let clock = known.after(now_us, waiting::DAYS);
         if clock != known {
-            ledger.write_local(&[(CLOCK.to_vec(), borsh::to_vec(&clock).ok())]).map_err(errors::ledger)?;
+            ledger.write_local(&[(CLOCK.to_vec(), borsh::to_vec(&clock).ok())])?;
         }
 
         let before_us = clock.before_jump_us().unwrap_or(now_us);
@@ -42,7 +41,7 @@ impl Now {
 /// The caller of each method that writes holds the lock.
 impl Backup<'_> {
     pub(super) fn waiting(&self) -> Result<BTreeMap<String, Waiting>> {
-        Waiting::all(self.node.ledger(), self.slot).map_err(errors::ledger)
+        Ok(Waiting::all(self.node.ledger(), self.slot)?)
     }
 
     /// The packs whose loss would matter: those that the steps name and that are not doubted, and those of deleted buckets.
@@ -166,12 +165,12 @@ impl Backup<'_> {
             self.node.with_confs(|confs| confs.values().any(|conf| conf.id == id))
         };
         let (back, mut unused): (Vec<_>, Vec<_>) =
-            notes::scan(ledger, KEY_FILES).map_err(errors::ledger)?.into_iter().partition(|(key, _)| is_back(key));
+            notes::scan(ledger, KEY_FILES)?.into_iter().partition(|(key, _)| is_back(key));
         for slot in Slot::used(self.node.root()) {
             if unused.is_empty() {
                 break;
             }
-            let waiting = Waiting::all(ledger, slot).map_err(errors::ledger)?;
+            let waiting = Waiting::all(ledger, slot)?;
             unused.retain(|(key, _)| {
                 let id = &key[KEY_FILES.len()..];
                 let is_stored = slot.has_rows(ledger, Table::Pack, id).unwrap_or(true);

@@ -15,7 +15,6 @@ use super::{Backup, adopted_rights, store_list, workers};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::marks::Marks;
-use crate::node::errors;
 use crate::node::versions::{Consent, Outflow, Remote, Uploader};
 use crate::offsite::accounts::{self, Accounts};
 use crate::offsite::format::{self, Base, Changes, PackName, SmallFile, StoredPack, both_names};
@@ -96,7 +95,7 @@ pub(super) fn run(journal: &mut Journal<'_>) -> Result<()> {
 pub(super) fn merge_packs(backup: Backup<'_>) -> Result<()> {
     let remote = backup.remote();
     for packs in remote.all()?.values() {
-        let names = packs.merge_small().map_err(errors::fs)?;
+        let names = packs.merge_small()?;
         if !names.is_empty() {
             let merged = remote.stored()?.into_iter().filter(|(pack, _)| names.contains(&pack.name));
             backup.retire(&Vec::from_iter(merged), Reason::Merged)?;
@@ -109,7 +108,7 @@ pub(super) fn merge_packs(backup: Backup<'_>) -> Result<()> {
 pub(super) fn inventory(remote: Remote<'_>) -> Result<Vec<PackName>> {
     let mut names = Vec::new();
     for (bucket, packs) in remote.all()? {
-        names.extend(packs.close().map_err(errors::fs)?.into_iter().map(|name| PackName { bucket, name }));
+        names.extend(packs.close()?.into_iter().map(|name| PackName { bucket, name }));
     }
     Ok(names)
 }
@@ -198,8 +197,7 @@ impl<'r, 'a> Round<'r, 'a> {
 
     fn epoch(&self, files: &SmallFiles) -> Result<[u8; 32]> {
         let keys: Vec<_> = files.iter().filter(|(path, _)| small_files::is_key(path)).collect();
-        let all =
-            (keys, self.ledger.erasure_mark().map_err(errors::ledger)?, self.ledger.nodes().map_or(0, |it| it.epoch));
+        let all = (keys, self.ledger.erasure_mark()?, self.ledger.nodes().map_or(0, |it| it.epoch));
         let mut hasher = blake3::Hasher::new();
         borsh::to_writer(&mut hasher, &all).map_err(|e| Error::io(Kind::Internal, "cannot hash the keys", &e))?;
         Ok(hasher.finalize().into())
@@ -256,9 +254,9 @@ impl<'r, 'a> Round<'r, 'a> {
 
     fn add_changed_rows(&mut self) -> Result<()> {
         let backup = self.journal.backup;
-        notes::distribute(backup.node.root(), self.ledger).map_err(errors::ledger)?;
-        for (note, key) in notes::scan(self.ledger, &backup.key(Table::Changed)).map_err(errors::ledger)? {
-            let value = self.ledger.local(&key).map_err(errors::ledger)?;
+        notes::distribute(backup.node.root(), self.ledger)?;
+        for (note, key) in notes::scan(self.ledger, &backup.key(Table::Changed))? {
+            let value = self.ledger.local(&key)?;
             self.add_private_row((key, value))?;
             self.batch.rows.push((note, None));
         }
@@ -323,13 +321,13 @@ impl<'r, 'a> Round<'r, 'a> {
     /// Returns its rows too. `None` if it has gone.
     fn send_pack(&self, pack: &PackName) -> Result<Option<(StoredPack, Vec<u8>)>> {
         let packs = self.remote.packs(&pack.bucket)?;
-        let Some(outgoing) = packs.outgoing(&pack.name).map_err(errors::fs)? else { return Ok(None) };
+        let Some(outgoing) = packs.outgoing(&pack.name)? else { return Ok(None) };
         let size = outgoing.bytes.len() as u64;
 
         match self.journal.send(&pack.object(), outgoing.bytes)? {
             Some(object) => Ok(Some((StoredPack { size, object }, outgoing.rows))),
             // No name is written twice, so its records get a new one.
-            None => packs.replace(&pack.name, &[]).map(|_| None).map_err(errors::fs),
+            None => packs.replace(&pack.name, &[]).map(|_| None).map_err(Error::from),
         }
     }
 
@@ -338,10 +336,10 @@ impl<'r, 'a> Round<'r, 'a> {
         let missing = self.position.height.map_or(0, |last| last + 1)..=height;
         if !missing.is_empty() {
             // A power cut must not take a block that the store has.
-            self.ledger.sync().map_err(errors::ledger)?;
+            self.ledger.sync()?;
         }
         for height in missing {
-            let block = self.ledger.final_at(height).map_err(errors::ledger)?.and_then(|it| borsh::to_vec(&it).ok());
+            let block = self.ledger.final_at(height)?.and_then(|it| borsh::to_vec(&it).ok());
             let Some(block) = block.filter(|block| block.len() <= MAX_BLOCK_BYTES) else { return Ok(false) };
             self.grow(block.len())?;
             self.batch.changes.blocks.push(block);
@@ -438,7 +436,7 @@ impl<'r, 'a> Round<'r, 'a> {
                 added = self.grow(rows.len()).map(|()| self.batch.changes.rows.push((bucket, rows)));
                 added.as_ref().copied().map_err(|_| FsError::Interrupted)
             });
-            added.and(exported.map_err(errors::fs))?;
+            added.and(exported.map_err(Error::from))?;
         }
 
         let mut prefixes: Vec<Vec<u8>> = self.remote.all()?.keys().map(Remote::forgotten_rows).collect();
@@ -459,7 +457,7 @@ impl<'r, 'a> Round<'r, 'a> {
                 added = self.add_private_row((key.to_vec(), Some(value.to_vec())));
                 if added.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });
-            added.and(scanned.map_err(errors::ledger))?;
+            added.and(scanned.map_err(Error::from))?;
         }
         Ok(())
     }
@@ -476,7 +474,7 @@ impl<'r, 'a> Round<'r, 'a> {
             spooled = spooled.clone().and_then(|()| self.journal.expect_running());
             if spooled.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        spooled.and(exported.and_then(|()| self.ledger.sync()).map_err(errors::ledger))?;
+        spooled.and(exported.and_then(|()| self.ledger.sync()).map_err(Error::from))?;
         spool.push(&format::encode(&changes)?).map(|()| spool)
     }
 }

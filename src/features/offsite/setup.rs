@@ -5,7 +5,6 @@ use super::reattach::{self, Takeover};
 use super::{Backup, Offsite};
 use crate::api::{self, AddOffsite, OffsiteAdded};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::offsite::apart::{self, resolved};
 use crate::offsite::credentials::Credentials;
@@ -271,7 +270,7 @@ impl Backup<'_> {
         let root = self.node.root();
         // The notes so far are about the other stores.
         if settings::is_set(root) {
-            notes::distribute(root, self.node.ledger()).map_err(errors::ledger)?;
+            notes::distribute(root, self.node.ledger())?;
         }
         let mut all = Settings::readable(root);
         all.retain(|other| other.slot != self.slot);

@@ -4,7 +4,7 @@ use super::journal::Position;
 use super::{Backup, Offsite};
 use crate::api::{self, OffsiteStatus, OffsiteStore};
 use crate::error::Result;
-use crate::node::{Role, errors, snapshots};
+use crate::node::{Role, snapshots};
 use crate::offsite;
 use crate::root::trial;
 
@@ -34,10 +34,10 @@ impl Backup<'_> {
         let (ledger, settings) = (self.node.ledger(), self.settings()?);
         let (position, health) = (Position::load(ledger, self.slot)?, self.health()?);
         let (bytes, only_there) = self.remote().bytes()?;
-        let next = position.height.map(|height| ledger.block(height + 1)).transpose().map_err(errors::ledger)?;
+        let next = position.height.map(|height| ledger.block(height + 1)).transpose()?;
         let waits_since_us = next.map_or(Some(position.time_us), |next| next.map(|block| block.header.time_us));
         let waits_since_us = waits_since_us.or_else(|| self.node.stalled_since_us());
-        let stored = position.height.map(|height| ledger.block(height)).transpose().map_err(errors::ledger)?;
+        let stored = position.height.map(|height| ledger.block(height)).transpose()?;
 
         let suspect = offsite::damaged("a pack in the store is damaged".to_owned());
         let suspect = self.remote().has_suspects(None)?.then(|| api::ErrorBody::from(&suspect).error);

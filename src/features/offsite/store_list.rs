@@ -3,7 +3,6 @@
 use super::journal::{Health, Position};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::offsite::format::{SmallFile, Writer};
 use crate::offsite::recovery::Place;
 use crate::offsite::settings::Settings;
@@ -56,7 +55,7 @@ pub(super) fn inherit(root: &Root, ledger: &Ledger, file: &SmallFile, is_trial: 
                 Health { since_us, away_since_us: settings.is_folder().then_some(since_us), ..Health::default() };
             rows.extend([Position::new()?.row(slot), health.row(slot)]);
         }
-        ledger.write_local(&rows).and_then(|()| ledger.sync()).map_err(errors::ledger)?;
+        ledger.write_local(&rows).and_then(|()| ledger.sync())?;
         settings.slot = slot;
         settings.save(root)?;
     }

@@ -4,7 +4,6 @@ use super::journal::{Journal, write};
 use super::round;
 use crate::api::ErrorBody;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::versions::{Consent, Outflow, Uploader, Versions};
 use crate::offsite::notes::{self, Erased};
 use crate::offsite::waiting::{Reason, Waiting};
@@ -57,12 +56,12 @@ impl Journal<'_> {
             if remote.leaving()?.is_empty() {
                 self.backup.change_health(|health| health.returned_at = self.position.next.checked_sub(1))?;
             }
-            for id in Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)? {
-                let of_bucket = Erased::all(self.ledger(), self.backup.slot, Some(&id)).map_err(errors::ledger)?;
+            for id in Erased::buckets(self.ledger(), self.backup.slot)? {
+                let of_bucket = Erased::all(self.ledger(), self.backup.slot, Some(&id))?;
                 remote.resume_notice(&id, since_us, of_bucket.iter().any(|(_, note)| !note.was_away))?;
             }
 
-            let notes = Erased::all(self.ledger(), self.backup.slot, None).map_err(errors::ledger)?;
+            let notes = Erased::all(self.ledger(), self.backup.slot, None)?;
             let missed = |(key, note): (Vec<u8>, Erased)| (key, borsh::to_vec(&Erased { was_away: true, ..note }).ok());
             write(self.ledger(), &Vec::from_iter(notes.into_iter().map(missed)))?;
         }
@@ -74,9 +73,9 @@ impl Journal<'_> {
     /// A bucket whose sweep fails is a problem, and is sent all the same.
     pub(super) fn sweep(&mut self, consent: &dyn Fn(&BucketId) -> Consent) -> Result<()> {
         let (backup, remote) = (self.backup, self.backup.remote());
-        notes::distribute(backup.node.root(), self.ledger()).map_err(errors::ledger)?;
+        notes::distribute(backup.node.root(), self.ledger())?;
         let all = remote.all()?;
-        all.values().try_for_each(|packs| packs.evict_all()).map_err(errors::fs)?;
+        all.values().try_for_each(|packs| packs.evict_all())?;
         self.note_return()?;
 
         let mut failure: Option<Error> = None;
@@ -100,20 +99,20 @@ impl Journal<'_> {
     /// Erasures before the deletion of a bucket get their notice too, because they may have taken the names of its files.
     fn follow_deletion(&self, id: &BucketId, consent: Consent) -> Result<()> {
         let remote = self.backup.remote();
-        let notes = Erased::all(self.ledger(), self.backup.slot, Some(id)).map_err(errors::ledger)?;
+        let notes = Erased::all(self.ledger(), self.backup.slot, Some(id))?;
         let must_wait = notes.iter().any(|(_, note)| note.was_away) && remote.keeps_deleted(id, consent)?;
         if must_wait { Ok(()) } else { remote.give_up(id) }
     }
 
     /// The erasure of one file must not take the backup of a whole deleted bucket.
     fn forget_erasures_of_deleted(&self) -> Result<()> {
-        let notes = Erased::buckets(self.ledger(), self.backup.slot).map_err(errors::ledger)?;
+        let notes = Erased::buckets(self.ledger(), self.backup.slot)?;
         let announced = self.backup.remote().leaving()?;
         let is_done = |id: &&BucketId| {
             !Versions::of(self.backup.node).has_versions(id) && announced.iter().all(|(waiting, _)| waiting != *id)
         };
         for id in notes.iter().filter(is_done) {
-            let notes = Erased::all(self.ledger(), self.backup.slot, Some(id)).map_err(errors::ledger)?;
+            let notes = Erased::all(self.ledger(), self.backup.slot, Some(id))?;
             write(self.ledger(), &Vec::from_iter(notes.into_iter().map(|(key, _)| (key, None))))?;
         }
         Ok(())
@@ -121,7 +120,7 @@ impl Journal<'_> {
 
     fn follow_erasures(&mut self, id: &BucketId, consent: Consent) -> Result<Result<()>> {
         let (backup, remote) = (self.backup, self.backup.remote());
-        let notes = Erased::all(self.ledger(), backup.slot, Some(id)).map_err(errors::ledger)?;
+        let notes = Erased::all(self.ledger(), backup.slot, Some(id))?;
         let (keys, notes): (Vec<Vec<u8>>, Vec<Erased>) = notes.into_iter().unzip();
         if notes.is_empty() {
             return Ok(Ok(()));
@@ -146,7 +145,7 @@ impl Journal<'_> {
     fn expire(&mut self, id: &BucketId) -> Result<Result<()>> {
         let (backup, keep) = (self.backup, self.backup.settings()?.keep);
         // The sweep would take the erased contents along.
-        if !Erased::all(self.ledger(), backup.slot, Some(id)).map_err(errors::ledger)?.is_empty() {
+        if !Erased::all(self.ledger(), backup.slot, Some(id))?.is_empty() {
             return Ok(Ok(()));
         }
         match self.flowing(|outflow| backup.remote().tend(id, keep, outflow))? {

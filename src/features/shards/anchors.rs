@@ -13,7 +13,7 @@ use crate::features::offsite::Offsite;
 use crate::node::chain::changes::{changes_since, first_change_since};
 use crate::node::chain::second_history;
 use crate::node::cluster::Cluster;
-use crate::node::{Node, Role, errors};
+use crate::node::{Node, Role};
 use crate::offsite::notes;
 use crate::problem::Action;
 use crate::problem::{Code, Problem};
@@ -199,7 +199,7 @@ impl Uplink<'_> {
     /// The statement that anchors this log after its first `old` entries.
     fn next_anchor(&self, at: &Position, restarts: u32, old: u64) -> Result<ShardStatement> {
         let voters = at.voters.as_ref().and_then(|voters| voters.parse().ok());
-        let anchor = self.node.ledger().anchor(restarts, old, voters).map_err(errors::ledger)?;
+        let anchor = self.node.ledger().anchor(restarts, old, voters)?;
         // The main chain refuses a rescued log that lacks an anchored block.
         Offsite::of(self.node).secure_briefly();
         Offsite::of(self.node).expect_not_replaced()?;
@@ -224,7 +224,7 @@ impl Uplink<'_> {
         if at.size > self.node.ledger().size() {
             Cluster::of(self.node).have_newest()?;
         }
-        let root = self.node.ledger().log_root(at.size).map_err(errors::ledger)?;
+        let root = self.node.ledger().log_root(at.size)?;
         Ok(at.size == 0 || root.is_some_and(|root| root.to_string() == at.root))
     }
 
@@ -250,7 +250,7 @@ impl Uplink<'_> {
             return Err(self.diverged(&anchor));
         }
         let row = (self.row(ROWS, &anchor.checkpoint.size.to_be_bytes()), serde_json::to_vec(proven).ok());
-        notes::write_backed_up(self.node.root(), self.node.ledger(), row).map_err(errors::ledger).map(|()| anchor)
+        notes::write_backed_up(self.node.root(), self.node.ledger(), row).map_err(Error::from).map(|()| anchor)
     }
 
     /// `None` unless the main chain has signed it, and it is about this shard.
@@ -260,7 +260,7 @@ impl Uplink<'_> {
     }
 
     fn is_of_this_log(&self, anchor: &ProvenAnchor) -> Result<bool> {
-        Ok(self.node.ledger().log_root(anchor.checkpoint.size).map_err(errors::ledger)? == Some(anchor.checkpoint.root))
+        Ok(self.node.ledger().log_root(anchor.checkpoint.size)? == Some(anchor.checkpoint.root))
     }
 
     fn diverged(&self, anchor: &ProvenAnchor) -> Error {
@@ -280,7 +280,7 @@ impl Uplink<'_> {
             found = serde_json::from_slice(row).ok();
             ControlFlow::Break(())
         });
-        scanned.map_err(errors::ledger)?;
+        scanned?;
         match found.and_then(|proven| Some((self.anchor_in(&proven)?, proven.previous))) {
             Some((anchor, previous)) if self.is_of_this_log(&anchor)? => Ok(Some((anchor, previous))),
             _ => Ok(None),

@@ -5,7 +5,6 @@ use super::uplink::{TIMEOUT, Uplink};
 use super::wire::{MAX_ADDRESSES, MAX_HANDOVERS, Paid, Question};
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::wallets;
 use crate::warning::{self, Warning};
 use base64::Engine;
@@ -26,7 +25,7 @@ impl Shards<'_> {
         let mut wallets = self.node.wallets()?;
         let of_wallet =
             |wallet: &api::Wallet| wallet.address.parse().map_or(Ok(Vec::new()), |first| ledger.addresses(&first));
-        let addresses = wallets.iter().map(of_wallet).collect::<Result<Vec<_>, _>>().map_err(errors::ledger)?;
+        let addresses = wallets.iter().map(of_wallet).collect::<Result<Vec<_>, _>>()?;
         let (coins, own) = (uplink.coins(&addresses.concat(), &[], until)?, uplink.handovers()?);
         for (wallet, addresses) in wallets.iter_mut().zip(&addresses) {
             // Whoever had an old key has given the wallet another one there.
@@ -89,8 +88,7 @@ impl Uplink<'_> {
     fn handovers(&self) -> Result<Vec<Handover>> {
         let (ledger, mut all) = (self.node.ledger(), Vec::new());
         for kept in wallets::list(self.node.root())? {
-            let own =
-                ledger.final_key(&kept.file.public()).and_then(|key| ledger.handovers(&key)).map_err(errors::ledger)?;
+            let own = ledger.final_key(&kept.file.public()).and_then(|key| ledger.handovers(&key))?;
             let new: Vec<Handover> = own.into_iter().filter(|handover| !all.contains(handover)).collect();
             all.extend(new);
         }
@@ -101,7 +99,7 @@ impl Uplink<'_> {
     pub(super) fn unpassed(&self) -> Result<Vec<Handover>> {
         let mut unpassed = Vec::new();
         for handover in self.handovers()? {
-            let row = self.node.ledger().local(&self.row(ROWS, &handover.old.0)).map_err(errors::ledger)?;
+            let row = self.node.ledger().local(&self.row(ROWS, &handover.old.0))?;
             unpassed.extend(row.is_none().then_some(handover));
         }
         Ok(unpassed)
@@ -117,7 +115,7 @@ impl Uplink<'_> {
             passed.retain(|handover| recorded.iter().all(|it| it.old != handover.old));
         }
         for forgotten in passed {
-            self.node.ledger().write_local(&[(self.row(ROWS, &forgotten.old.0), None)]).map_err(errors::ledger)?;
+            self.node.ledger().write_local(&[(self.row(ROWS, &forgotten.old.0), None)])?;
         }
         self.pass_handovers(until)
     }
@@ -128,7 +126,7 @@ impl Uplink<'_> {
             let addresses: Vec<AddressHash> = some.iter().map(|handover| handover.old.address()).collect();
             let recorded = self.coins(&addresses, some, until)?.handovers;
             let rows: Vec<_> = recorded.iter().map(|it| (self.row(ROWS, &it.old.0), Some(Vec::new()))).collect();
-            self.node.ledger().write_local(&rows).map_err(errors::ledger)?;
+            self.node.ledger().write_local(&rows)?;
             if let Some(other) = recorded.iter().find(|handover| !some.contains(handover)) {
                 let text =
                     format!("somebody else has given the wallet {} a new key on the main chain", other.old.address());

@@ -8,9 +8,9 @@ use super::{Shards, State, listing, name_of, own_origin};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::features::offsite::Offsite;
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::stake::Requests;
-use crate::node::{Node, errors};
 use crate::peer::Guest;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -74,12 +74,12 @@ impl<'a> MainChain<'a> {
     fn shard(&self, name: &Label) -> Result<Shard> {
         let unknown =
             || Error::new(Kind::NotFound, format!("there is no shard {name}")).hint("wizefs shards lists them");
-        self.node.ledger().shard(name).map_err(errors::ledger)?.ok_or_else(unknown)
+        self.node.ledger().shard(name)?.ok_or_else(unknown)
     }
 
     /// Whether any chain is anchored here now.
     pub(super) fn has_shards(&self) -> Result<bool> {
-        Ok(self.node.ledger().shards().map_err(errors::ledger)?.iter().any(|shard| shard.ended.is_none()))
+        Ok(self.node.ledger().shards()?.iter().any(|shard| shard.ended.is_none()))
     }
 
     fn expect_no_shard(&self) -> Result<()> {
@@ -102,9 +102,9 @@ impl<'a> MainChain<'a> {
     pub(crate) fn admit(&self, application: &Application, link: [u8; 32]) -> Result<Accepted> {
         let (ledger, cluster) = (self.node.ledger(), Cluster::of(self.node));
         let admission = Admission::new(application.key.clone(), link, parsed(&application.wallet)?);
-        let known_name = ledger.shard_name(admission.origin()).map_err(errors::ledger)?;
+        let known_name = ledger.shard_name(admission.origin())?;
         let name = known_name.map_or_else(|| name_of(&application.name), Ok)?;
-        let known = ledger.shard(&name).map_err(errors::ledger)?;
+        let known = ledger.shard(&name)?;
         let is_same = |shard: &&Shard| shard.admission.link == link && shard.admission.origin() == admission.origin();
         let is_ready = |shard: &Shard| shard.admission == admission && (shard.may_restart || shard.size == 0);
         let present = known.as_ref().filter(is_same).filter(|shard| shard.ended.is_none());
@@ -117,7 +117,7 @@ impl<'a> MainChain<'a> {
             // People who read a verdict take lab and LAB for the same shard.
             let is_alike = |other: &Label| other.as_str().eq_ignore_ascii_case(name.as_str());
             let is_own = known.as_ref().is_some_and(|shard| is_same(&shard));
-            if !is_own && ledger.shard_names().map_err(errors::ledger)?.iter().any(is_alike) {
+            if !is_own && ledger.shard_names()?.iter().any(is_alike) {
                 let error = Error::new(Kind::Refused, format!("the name {name} belongs to another shard"));
                 return Err(error.hint("choose another one with --as NAME"));
             }
@@ -208,8 +208,8 @@ impl<'a> MainChain<'a> {
     fn expect_allowance(&self) -> Result<()> {
         let ledger = self.node.ledger();
         let Some(own) = Cluster::of(self.node).own_number().filter(|_| ledger.is_staked()) else { return Ok(()) };
-        let used = ledger.used_allowance(own, api::now_us()).map_err(errors::ledger)?;
-        if used > ledger.allowance().map_err(errors::ledger)? / 4 * 3 {
+        let used = ledger.used_allowance(own, api::now_us())?;
+        if used > ledger.allowance()? / 4 * 3 {
             return Err(Error::new(Kind::Overloaded, "its node has used most of its allowance for today"));
         }
         Ok(())
@@ -251,13 +251,13 @@ impl<'a> MainChain<'a> {
     }
 
     fn first_anchor(&self, name: &Label, restarts: u32, size: u64) -> Result<Option<Proven>> {
-        let found = self.node.ledger().first_anchor(name, restarts, size).map_err(errors::ledger)?;
+        let found = self.node.ledger().first_anchor(name, restarts, size)?;
         found.map(|(txid, previous)| Ok(Proven { proof: self.prove(&txid)?, previous })).transpose()
     }
 
     /// Prove a final transaction, for each policy of this chain.
     fn prove(&self, txid: &TxId) -> Result<String> {
-        let proof = self.node.ledger().prove_earliest(txid).map_err(errors::ledger)?;
+        let proof = self.node.ledger().prove_earliest(txid)?;
         let mut proof = proof.ok_or_else(|| Error::new(Kind::NotFinal, "the statement is not final yet"))?;
         if !self.node.ledger().is_staked() {
             proof.checkpoint = Cluster::of(self.node).cosigned(&proof.checkpoint);
@@ -267,7 +267,7 @@ impl<'a> MainChain<'a> {
 
     fn sources(&self) -> Result<Vec<TxId>> {
         Cluster::of(self.node).try_for_newest();
-        Ok(self.node.ledger().shards().map_err(errors::ledger)?.iter().flat_map(listing::sources).collect())
+        Ok(self.node.ledger().shards()?.iter().flat_map(listing::sources).collect())
     }
 
     pub(super) fn list(&self) -> Result<Vec<api::ShardLine>> {
@@ -277,7 +277,7 @@ impl<'a> MainChain<'a> {
     }
 
     fn proven_list(&self) -> Result<ProvenList> {
-        let (checkpoint, proofs) = self.node.ledger().prove_all(&self.sources()?).map_err(errors::ledger)?;
+        let (checkpoint, proofs) = self.node.ledger().prove_all(&self.sources()?)?;
         Ok(ProvenList { checkpoint, proofs: proofs.iter().map(|proof| proof.to_text()).collect() })
     }
 

@@ -8,7 +8,6 @@ use super::uplink::{TIMEOUT, Uplink};
 use super::wire::Proven;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::offsite::notes::MAIN_CHAIN;
 use crate::proof_check::dated_part;
 use crate::warning::{self, Warning};
@@ -49,7 +48,7 @@ impl Shards<'_> {
         for (dated, text) in texts {
             let start = text.strip_suffix(&dated.to_text()).map(str::len);
             let start = start.ok_or_else(|| Error::new(Kind::Internal, "a proof does not end with its checkpoint"))?;
-            let path = self.node.ledger().inclusion_proof(dated.index, size).map_err(errors::ledger)?.path;
+            let path = self.node.ledger().inclusion_proof(dated.index, size)?.path;
             text.replace_range(start.., &ProofFile { path, checkpoint: note.clone(), ..dated }.to_text());
         }
         Ok(None)
@@ -72,7 +71,7 @@ impl Shards<'_> {
                 first = Some((key.to_vec(), value.to_vec()));
                 ControlFlow::Break(())
             });
-            scanned.map(|()| first).map_err(errors::ledger)
+            scanned.map(|()| first).map_err(Error::from)
         };
 
         let mut anchors: Vec<ProvenAnchor> = Vec::new();
@@ -86,7 +85,7 @@ impl Shards<'_> {
             if let Some((_, row)) = first_row(&rows, &[&rows[..], &size.to_be_bytes()].concat())?
                 && let Ok(Proven { proof, .. }) = serde_json::from_slice(&row)
                 && let Some(anchor) = ProvenAnchor::parse(&proof)
-                && ledger.log_root(anchor.checkpoint.size).map_err(errors::ledger)? == Some(anchor.checkpoint.root)
+                && ledger.log_root(anchor.checkpoint.size)? == Some(anchor.checkpoint.root)
             {
                 anchors.push(anchor);
             }
@@ -105,8 +104,7 @@ impl Shards<'_> {
             Ok(note) => note,
             Err(error) => return Ok(Some(warning::proof_not_anchored(&error))),
         };
-        let path =
-            self.node.ledger().consistency_proof(growth.old, size_of(&checkpoint)?).map_err(errors::ledger)?.path;
+        let path = self.node.ledger().consistency_proof(growth.old, size_of(&checkpoint)?)?.path;
         *text = ConsistencyFile { path, checkpoint, ..growth }.to_text();
         Ok(None)
     }
@@ -129,7 +127,7 @@ impl Uplink<'_> {
     }
 
     fn note_of(&self, anchor: &ProvenAnchor) -> Result<String> {
-        let note = self.node.ledger().note_at(anchor.checkpoint.size).map_err(errors::ledger)?;
+        let note = self.node.ledger().note_at(anchor.checkpoint.size)?;
         let note =
             note.ok_or_else(|| Error::new(Kind::Failed, "no block ends where the main chain has anchored this log"))?;
         Ok(Cluster::of(self.node).cosigned(&note) + &anchor.to_line())

@@ -5,7 +5,7 @@ use super::{Shards, State, listing, name_of};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::escape;
-use crate::node::{Node, errors};
+use crate::node::Node;
 use crate::offsite::notes::{self, MAIN_CHAIN};
 use crate::peer::{Call, Expected};
 use base64::Engine;
@@ -114,7 +114,7 @@ impl Session {
 impl<'a> Uplink<'a> {
     /// What the chain says about its main chain. A machine that has left the chain speaks for it no more.
     pub(super) fn membership(node: &Node) -> Result<Option<Membership>> {
-        let stored = node.ledger().value(records::MAIN).map_err(errors::ledger)?;
+        let stored = node.ledger().value(records::MAIN)?;
         let stored = stored.filter(|_| node.ledger().standing() != Standing::Gone);
         Ok(stored.and_then(|stored| serde_json::from_slice(&stored.value).ok()))
     }
@@ -153,7 +153,7 @@ impl<'a> Uplink<'a> {
     }
 
     pub(super) fn contact(&self) -> Result<Contact> {
-        let row = self.node.ledger().local(&self.row("contact", &[])).map_err(errors::ledger)?;
+        let row = self.node.ledger().local(&self.row("contact", &[]))?;
         Ok(row.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
     }
 
@@ -166,7 +166,7 @@ impl<'a> Uplink<'a> {
             return Ok(());
         }
         let row = (self.row("contact", &[]), serde_json::to_vec(&contact).ok());
-        notes::write_backed_up(self.node.root(), self.node.ledger(), row).map_err(errors::ledger)
+        Ok(notes::write_backed_up(self.node.root(), self.node.ledger(), row)?)
     }
 
     /// Do `work` with one node after the other, until it succeeds. A refusal says more than a node that is away.

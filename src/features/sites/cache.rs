@@ -4,11 +4,11 @@ use super::Sites;
 use super::redirects::{self, Redirects};
 use crate::error::Result;
 use crate::name::{BucketName, bucket_path};
-use crate::node::errors;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::io::Read;
 use std::sync::Arc;
+use wizefs_fs::FsError;
 use wizefs_fs::{BucketPath, FoundKind};
 
 /// The bytes at the beginning of a text that show its encoding.
@@ -67,7 +67,7 @@ impl Sites<'_> {
             return Ok(value.clone());
         }
         let ((recorded, content), mut text) = (self.node.get(name, path)?, Vec::new());
-        content.reader().take(bytes).read_to_end(&mut text).map_err(|error| errors::fs(error.into()))?;
+        content.reader().take(bytes).read_to_end(&mut text).map_err(FsError::from)?;
         let (value, mut known) = (make(&text), known.lock());
         if known.len() >= most {
             known.clear();

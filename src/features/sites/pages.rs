@@ -11,8 +11,8 @@ use crate::features::sites::redirects::Route;
 use crate::features::tokens;
 use crate::http::{blocking, content};
 use crate::name::{BucketName, is_left_out};
+use crate::node::Node;
 use crate::node::access::Caller;
-use crate::node::{Node, errors};
 use crate::web::AGENT;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
@@ -248,7 +248,7 @@ fn is_public_file(node: &Node, name: &BucketName, file: &BucketPath) -> Result<b
     let fs = bucket.fs()?;
     let upwards = std::iter::successors(Some(file.clone()), |path| Some(path.split_last()?.0));
     for path in upwards.take_while(|path| !path.is_root()) {
-        let found = fs.inspect(&path).map_err(errors::fs)?;
+        let found = fs.inspect(&path)?;
         if !found.is_some_and(|found| is_public(found.mode, found.kind == FoundKind::Directory)) {
             return Ok(false);
         }

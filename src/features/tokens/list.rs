@@ -7,7 +7,6 @@ use crate::error::{Error, Kind, Result};
 use crate::node::access::Caller;
 use crate::node::chain::history::Names;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use wizefs_ledger::{AddressHash, Token, TokenId};
@@ -51,7 +50,7 @@ impl Tokens<'_> {
         let owner = owner.map(|owner| self.whom(owner)).transpose()?.map(|(address, _)| address);
         let (people, n, mut tokens) = (self.people()?, n.unwrap_or(PAGE).clamp(1, PAGE), Vec::new());
         loop {
-            let page = self.node.ledger().tokens(after.as_ref(), PAGE).map_err(errors::ledger)?;
+            let page = self.node.ledger().tokens(after.as_ref(), PAGE)?;
             if page.is_empty() {
                 return Ok(api::Tokens { v: api::V, tokens, next: None });
             }
@@ -72,7 +71,7 @@ impl Tokens<'_> {
     /// # Errors
     /// [`Kind::NotFound`] if it never had one.
     pub(crate) fn token_events(&self, id: &TokenId) -> Result<api::TokenEvents> {
-        let history = self.node.ledger().token_history(id, PAGE).map_err(errors::ledger)?;
+        let history = self.node.ledger().token_history(id, PAGE)?;
         if history.is_empty() {
             return Err(no_token(id));
         }
@@ -94,7 +93,7 @@ impl Tokens<'_> {
     }
 
     pub(super) fn token_row(&self, id: &TokenId) -> Result<Token> {
-        self.node.ledger().token(id).map_err(errors::ledger)?.ok_or_else(|| no_token(id))
+        self.node.ledger().token(id)?.ok_or_else(|| no_token(id))
     }
 
     pub(super) fn token_now(&self, id: &TokenId, people: Option<&[Person]>) -> Result<api::Token> {
@@ -112,7 +111,7 @@ impl Tokens<'_> {
             .map(|logged| Names::new(Caller::node()).line(self.node, &logged))
             .transpose()?;
         let place = mint.as_ref().filter(|_| people.is_some());
-        let last = self.node.ledger().token_history(id, 1).map_err(errors::ledger)?;
+        let last = self.node.ledger().token_history(id, 1)?;
         let log = wizefs_ledger::checkpoint::origin(&self.node.ledger().chain_id());
         let attributes = [("sha256", id.to_string()), ("size", token.size.to_string()), ("log", log.clone())];
         Ok(api::Token {
@@ -128,7 +127,7 @@ impl Tokens<'_> {
             minted: mint.as_ref().map(|line| line.time.clone()),
             status: if last.iter().all(|logged| logged.block.is_some()) { TxStatus::Final } else { TxStatus::Pending },
             owner: owner.to_string(),
-            owner_key: self.node.ledger().present_key(&token.owner).map_err(errors::ledger)?.to_string(),
+            owner_key: self.node.ledger().present_key(&token.owner)?.to_string(),
             owner_name: name(&owner),
             wallet: person(&owner).filter(|person| person.is_here).map(|person| person.name.clone()),
             seats: token.seats,

@@ -3,7 +3,6 @@
 use super::Tokens;
 use crate::error::{Error, Kind, Result};
 use crate::features::mail::Mail;
-use crate::node::errors;
 use crate::wallets;
 use crate::warning::{self, Warning};
 use wizefs_ledger::{AddressHash, Envelope, PublicKey, Transaction};
@@ -29,8 +28,7 @@ impl Tokens<'_> {
             let address = self.node.ledger().first_address(&key.address())?;
             Ok(Person { name, address, key, is_here: is_kept && self.node.ledger().final_key(&key)? == key })
         };
-        let mut people: Vec<Person> =
-            kept.chain(contacts).chain(nodes).map(person).collect::<Result<_, _>>().map_err(errors::ledger)?;
+        let mut people: Vec<Person> = kept.chain(contacts).chain(nodes).map(person).collect::<Result<_>>()?;
         people.sort_by_key(|person| (!person.is_here, person.name != wallets::DEFAULT));
         Ok(people)
     }
@@ -55,7 +53,7 @@ impl Tokens<'_> {
 
         let own = self.node.wallet_addresses()?;
         let machines = ledger.nodes().unwrap_or_default().list.into_iter().map(|machine| machine.wallet.address());
-        let shards = ledger.shards().map_err(errors::ledger)?.into_iter().map(|shard| shard.admission.wallet);
+        let shards = ledger.shards()?.into_iter().map(|shard| shard.admission.wallet);
         if own.into_iter().chain(machines).chain(shards).any(|address| is_payee(&address)) {
             return Ok(());
         }

@@ -5,9 +5,9 @@ use crate::api::{self, PackageFile, lines};
 use crate::error::{Error, Kind, Result};
 use crate::http::content::disposition;
 use crate::name::{BucketName, bucket_path};
+use crate::node::Node;
 use crate::node::access::{Action, Caller};
 use crate::node::files::existing;
-use crate::node::{Node, errors};
 use crate::package::sink::{Archive, Sink};
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
@@ -38,7 +38,7 @@ impl Ui<'_> {
         let (fs, start) = (open.fs()?, folder.as_bytes().len() + usize::from(!folder.is_root()));
         let list = |folder: &BucketPath| {
             open.check_access(caller, &fs, folder, Action::Read)?;
-            fs.list(folder).map_err(errors::fs)
+            fs.list(folder).map_err(Error::from)
         };
         let chosen = |path: &api::WirePath| {
             let is_in_folder = |path: &BucketPath| path.split_last().is_some_and(|(above, _)| above == folder);
@@ -111,7 +111,7 @@ impl Selection {
             let file = PackageFile { name, max_size: recorded.stored.size, mtime_ns: Some(recorded.mtime_ns) };
             archive.begin(&file).map_err(failed)?;
             let mut pieces = content.all();
-            while let Some(piece) = pieces.next_piece().map_err(errors::fs)? {
+            while let Some(piece) = pieces.next_piece()? {
                 archive.write(&piece).map_err(failed)?;
             }
         }

@@ -7,7 +7,6 @@ use crate::error::{Error, Kind, Result};
 use crate::features::offsite::Offsite;
 use crate::node::chain::second_history;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::time_stamp::{self, Fault, MAX_REPLY, Nonce, Roots, Stamp};
 use crate::web::{WebClient, cause};
 use reqwest::{Method, StatusCode, header};
@@ -84,7 +83,7 @@ impl Contact {
 
 impl Witnesses<'_> {
     pub(super) fn contact(&self, name: &str) -> Result<Contact> {
-        let stored = self.node.ledger().local(&row(name)).map_err(errors::ledger)?;
+        let stored = self.node.ledger().local(&row(name))?;
         Ok(stored.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
     }
 
@@ -92,7 +91,7 @@ impl Witnesses<'_> {
         if contact.knows_of_fork() {
             second_history::note(self.node)?;
         }
-        self.node.ledger().write_local(&[(row(name), serde_json::to_vec(contact).ok())]).map_err(errors::ledger)
+        Ok(self.node.ledger().write_local(&[(row(name), serde_json::to_vec(contact).ok())])?)
     }
 
     /// Get a statement about a signed checkpoint, and record it if `is_wanted`. A failure of either is noted for `status`.
@@ -277,7 +276,7 @@ impl Request<'_> {
     }
 
     fn add_checkpoint(&self, note: &str, size: u64, old: u64) -> Result<(StatusCode, Vec<u8>)> {
-        let proof = self.witnesses.node.ledger().consistency_proof(old, size).map_err(errors::ledger)?;
+        let proof = self.witnesses.node.ledger().consistency_proof(old, size)?;
         // The signature of the log comes first. Some cosigners refuse a request with many more.
         let checkpoint = note.split_inclusive('\n').take(5).collect();
         let mut url = self.url.clone();

@@ -6,7 +6,6 @@ use super::records::Record;
 use crate::api;
 use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::proof_check::dated_part;
 use crate::warning::{self, Warning};
 use std::time::{Duration, Instant};
@@ -126,7 +125,7 @@ impl Witnesses<'_> {
             let root = ledger.log_root(size)?.unwrap_or_default();
             Ok(TimeLine::new(Checkpoint { size, root, ..checkpoint.clone() }, path, statement).to_text())
         };
-        records.into_iter().map(line).collect::<std::result::Result<_, _>>().map_err(errors::ledger)
+        records.into_iter().map(line).collect()
     }
 }
 

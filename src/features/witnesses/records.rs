@@ -5,7 +5,6 @@ use crate::api::{self, TIME_KEY, time_key_parts};
 use crate::config::file::Witness;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use std::collections::{BTreeSet, HashSet};
 use wizefs_ledger::store::Direction;
 use wizefs_ledger::{Body, Draft, Logged, Pair, PublicKey, Standing, Statement, StoredValue, TxId};
@@ -58,9 +57,9 @@ impl Witnesses<'_> {
         else {
             return Ok(false);
         };
-        let is_staked = ledger.block(height).map_err(errors::ledger)?.is_some_and(|block| block.header.is_staked());
+        let is_staked = ledger.block(height)?.is_some_and(|block| block.header.is_staked());
         let wallet = stated.author().filter(|_| is_staked).map(|key| ledger.first_key(key));
-        Ok(wallet.transpose().map_err(errors::ledger)?.is_some_and(|wallet| !members.contains(&wallet)))
+        Ok(wallet.transpose()?.is_some_and(|wallet| !members.contains(&wallet)))
     }
 
     /// Whether this node asks witnesses, or has stored statements of its own.
@@ -71,7 +70,7 @@ impl Witnesses<'_> {
 
     /// The nearest value from a key on whose key has this prefix.
     fn nearest(&self, prefix: &[u8], from: &[u8], direction: Direction) -> Result<Option<(Vec<u8>, StoredValue)>> {
-        let found = self.node.ledger().nearest_value(from, direction).map_err(errors::ledger)?;
+        let found = self.node.ledger().nearest_value(from, direction)?;
         Ok(found.filter(|(key, _)| key.starts_with(prefix)))
     }
 
@@ -179,7 +178,7 @@ impl Witnesses<'_> {
         if is_pending {
             return self.node.seal();
         }
-        if ledger.value(&key).map_err(errors::ledger)?.is_some() {
+        if ledger.value(&key)?.is_some() {
             return Ok(());
         }
         let pairs = Pair::setting(&key, Some(statement)).map_err(|why| Error::new(Kind::Internal, why))?;

@@ -4,7 +4,7 @@ use super::{Action, Caller, Way};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::copies::distrust::own_user;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use rustix::io::Errno;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
@@ -56,18 +56,18 @@ impl Disk {
     /// The names in a stored folder, each with whether it is a folder. Empty for an archive, whose folders all have one owner.
     pub(in crate::node) fn names(&self, folder: &BucketPath) -> Result<Vec<(OsString, bool)>> {
         let AnyBucket::Loopback(bucket) = &self.stored else { return Ok(Vec::new()) };
-        bucket.names(folder).map_err(errors::fs)
+        Ok(bucket.names(folder)?)
     }
 
     /// The metadata of what is at a stored path, and whether it is a folder.
     pub(in crate::node) fn entry(&self, path: &BucketPath) -> Result<Option<(Metadata, bool)>> {
-        let Some(found) = self.stored.inspect(path).map_err(errors::fs)? else { return Ok(None) };
+        let Some(found) = self.stored.inspect(path)? else { return Ok(None) };
         let metadata = match Restoring::metadata_in(&self.stored, path) {
             Ok(Some(metadata)) => metadata,
             // A zip archive has no owners. Its files belong to the node, as in its mount.
             Ok(None) => Metadata { mode: found.mode, uid: own_user().0, gid: own_user().1, ..Metadata::default() },
             Err(error) if error.errno() == Errno::NOENT => return Ok(None),
-            Err(error) => return Err(errors::fs(error)),
+            Err(error) => return Err(Error::from(error)),
         };
         Ok(Some((metadata, found.kind == FoundKind::Directory)))
     }
@@ -111,7 +111,7 @@ impl OpenBucket {
             return Ok(());
         }
         self.check_access(caller, fs, path, Action::Look)?;
-        match fs.inspect(path).map_err(errors::fs)? {
+        match fs.inspect(path)? {
             Some(found) if found.kind == FoundKind::File => {
                 if mode.is_some_and(|mode| mode != found.mode) {
                     self.check_access(caller, fs, path, Action::Own)?;
@@ -137,7 +137,7 @@ impl OpenBucket {
         self.check_access(caller, fs, to, Action::Remove)?;
 
         let folder_of = |path: &BucketPath| path.split_last().map(|(folder, _)| folder);
-        let is_folder = fs.inspect(from).map_err(errors::fs)?.is_some_and(|found| found.kind == FoundKind::Directory);
+        let is_folder = fs.inspect(from)?.is_some_and(|found| found.kind == FoundKind::Directory);
         if is_folder && folder_of(from) != folder_of(to) {
             self.check_access(caller, fs, from, Action::Write)?;
         }

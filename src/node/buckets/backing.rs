@@ -3,7 +3,6 @@
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
-use crate::node::errors;
 use crate::node::mounts::mountpoint;
 use crate::passphrase::Passphrase;
 use crate::registry::BucketConf;
@@ -66,7 +65,7 @@ pub(in crate::node) fn make(kind: BucketKind, backing: &Path) -> Result<()> {
         BucketKind::Zip => Ok(()),
         // An archive that a crash left is as empty as a new one.
         BucketKind::Lz if backing.is_file() => Ok(()),
-        BucketKind::Lz => Archive::create(backing).map_err(|error| errors::fs(error.into())),
+        BucketKind::Lz => Archive::create(backing).map_err(|error| Error::from(FsError::from(error))),
     }
 }
 
@@ -130,7 +129,7 @@ fn archive(from: &Path, kind: BucketKind, passfile: Option<&Path>, root: &Root, 
     let open = |form| ZipFs::open(file.try_clone()?, Default::default(), form, None)?.check_passphrase();
     let checked = writable.and_then(|()| unlock(passphrase.as_ref(), open));
     checked.map_err(|error| {
-        let error = errors::fs(error);
+        let error = Error::from(error);
         let hint = match error.kind {
             Kind::Passphrase if kind == BucketKind::Lz => {
                 "archives with encrypted members are read-only: use --kind zip, with the passphrase in --passfile FILE"
@@ -141,7 +140,7 @@ fn archive(from: &Path, kind: BucketKind, passfile: Option<&Path>, root: &Root, 
         Error::new(error.kind, format!("{}: {}", from.display(), error.message)).hint(hint)
     })?;
     if kind == BucketKind::Lz {
-        expect_stage(&real).map_err(|error| errors::fs(error).hint("use --kind zip to read it only"))?;
+        expect_stage(&real).map_err(|error| Error::from(error).hint("use --kind zip to read it only"))?;
     }
     Ok(real)
 }
@@ -165,7 +164,7 @@ pub(super) fn folder(from: &Path, root: &Root, others: &Backings) -> Result<Path
     apart(&real, root, others)?;
     expect_case_sensitive(&real).map_err(|error| {
         let hint = "use a folder on a disk with case-sensitive names (ext4, xfs, btrfs)";
-        let error = errors::fs(error);
+        let error = Error::from(error);
         Error::new(error.kind, format!("cannot adopt {}: {}", from.display(), error.message)).hint(hint)
     })?;
     Ok(real)

@@ -6,9 +6,9 @@
 use crate::api::{self, BucketRole};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
-use crate::node::{Node, errors};
 use crate::registry::BucketConf;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -37,7 +37,7 @@ impl Node {
         let (conf, problem) = self.conf_or_known(name)?;
         let (state, mountpoint) = self.visible_mount_state(name);
         let counts = match bucket_id(&conf) {
-            Ok(id) => match self.ledger.bucket(&id).map_err(errors::ledger)? {
+            Ok(id) => match self.ledger.bucket(&id)? {
                 Some(bucket) => self.own_files(&bucket)?,
                 None => wizefs_ledger::Counts::default(),
             },
@@ -92,7 +92,7 @@ impl Node {
             Err(error) if error.kind == Kind::BucketUnknown => return Err(self.naming_home(name, error)),
             Err(error) => return Err(error),
         };
-        let on_ledger = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        let on_ledger = self.ledger.bucket_named(name.as_str())?;
         let id = on_ledger.map(|bucket| bucket.id.to_string()).unwrap_or_default();
         match self.registry.lock().known(name, id) {
             Some(conf) => {
@@ -111,7 +111,7 @@ impl Node {
 
     /// The backing of the bucket with this id.
     pub(in crate::node) fn backing_of(&self, id: &BucketId) -> Result<Option<PathBuf>> {
-        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(None) };
+        let Some(bucket) = self.ledger.bucket(id)? else { return Ok(None) };
         let name = BucketName::new(bucket.record.name.as_str())?;
         Ok(self.registry.lock().backing(&name))
     }
@@ -192,7 +192,7 @@ impl Node {
 
     /// Refuse copies of the messages or of such an archive on other machines, unless they are encrypted.
     pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
-        let known = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        let known = self.ledger.bucket_named(name.as_str())?;
         match known {
             Some(known) if self.is_encrypted(&known.id)? => Ok(()),
             _ => self.refuse_private(name),

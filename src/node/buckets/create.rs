@@ -6,13 +6,13 @@ use super::rescue::{Rescue, expect_no_stored_files};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
+use crate::node::Node;
 use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
 use crate::node::exclusions::Excluder;
 use crate::node::mounts::guard::Guard;
 use crate::node::mounts::in_place;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::recovery_key;
 use crate::registry::{BucketConf, text_of};
 use std::ops::ControlFlow;
@@ -81,7 +81,7 @@ impl Node {
         }
         let (imported, unread) = imported?;
         let id = bucket_id(&conf)?;
-        let logged = self.ledger.transaction(&id).map_err(errors::ledger)?;
+        let logged = self.ledger.transaction(&id)?;
         Ok(api::Created {
             v: api::V,
             bucket: conf.origin.clone(),
@@ -176,7 +176,7 @@ impl Node {
             BucketKind::Zip => wizefs_ledger::BucketKind::Zip,
             BucketKind::Lz => wizefs_ledger::BucketKind::Lz,
         };
-        if let Some(known) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+        if let Some(known) = self.ledger.bucket_named(name.as_str())? {
             if let Some(other) = Cluster::of(self).other_node(&known.record.owner) {
                 return Err(membership::taken(name, &other));
             }
@@ -207,12 +207,12 @@ impl Node {
             (AnyBucket::Sealed(sealed), Some(source)) => sealed.copy_from(source, watch),
             (fs, _) => fs.import(watch),
         };
-        let (report, unread) = imported.map_err(errors::fs)?;
+        let (report, unread) = imported?;
         if in_place::is_possible(conf) {
             excluder.exclude_unreadable(&bucket, unread.iter().map(|one| one.path.clone()).collect());
         }
         // The first snapshot has the owners and ACLs.
-        bucket.fs()?.snapshot().map_err(errors::fs)?;
+        bucket.fs()?.snapshot()?;
         // The description may have changed during the import.
         self.update_conf(&conf.origin, |conf| {
             conf.importing = false;

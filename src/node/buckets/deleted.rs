@@ -11,7 +11,7 @@ use crate::node::cluster::{Cluster, membership};
 use crate::node::copies::Copies;
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::{Archives, Holds, Versions};
-use crate::node::{Node, PastMounts, Role, WantedMounts, errors};
+use crate::node::{Node, PastMounts, Role, WantedMounts};
 use crate::quantity::{count, short};
 use crate::registry::BucketConf;
 use crate::when::When;
@@ -21,7 +21,7 @@ use wizefs_ledger::{Body, Bucket, BucketId, History, Label, Logged, Order, State
 impl Node {
     /// The bucket with this id, if it is deleted and this machine still has files or versions of it.
     fn kept_bucket(&self, id: &BucketId) -> Result<Option<Bucket>> {
-        let bucket = self.ledger.bucket(id).map_err(errors::ledger)?;
+        let bucket = self.ledger.bucket(id)?;
         Ok(bucket.filter(|bucket| self.is_deleted_here(bucket) && Versions::of(self).has_versions(id)))
     }
 
@@ -51,7 +51,7 @@ impl Node {
             deletion = logged.filter(is_deletion);
             if deletion.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        visited.map_err(errors::ledger).map(|()| deletion)
+        visited.map_err(Error::from).map(|()| deletion)
     }
 
     /// The deleted buckets that this machine keeps.
@@ -139,7 +139,7 @@ impl Node {
 
     fn check_name_is_free(&self, name: &BucketName, id: &BucketId) -> Result<()> {
         let hint = format!("choose another name: wizefs bucket undelete {} --as NAME", short(&id.to_string()));
-        if self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?.is_some() {
+        if self.ledger.bucket_named(name.as_str())?.is_some() {
             return Err(Error::new(Kind::BucketExists, format!("another bucket is called {name} now")).hint(hint));
         }
         self.check_folder_is_free(name).map_err(|error| error.hint(hint))
@@ -165,7 +165,7 @@ impl Node {
         let label = Label::new(name.as_str()).map_err(|e| Error::new(Kind::BucketName, e.to_string()))?;
         self.state_on_ledger(Statement::UndeleteBucket { bucket: id, name: label })?;
         if Cluster::of(self).has_others() { self.seal() } else { self.seal_or_keep() }?;
-        match self.ledger.bucket(&id).map_err(errors::ledger)? {
+        match self.ledger.bucket(&id)? {
             Some(bucket) if !bucket.record.closed => Ok(()),
             _ => Err(membership::taken(name, "another node")),
         }
@@ -207,7 +207,7 @@ impl Node {
             }
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
 
         let lacking = Exclusions::of(self, &bucket.id)?.included(self, lacking)?;
         if lacking.is_empty() {
@@ -245,7 +245,7 @@ impl Node {
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::Usage`] if several have the name; [`Kind::Refused`] under a hold; [`Kind::NotFinal`].
     pub(crate) fn erase_deleted(&self, wanted: &str, force: bool) -> Result<api::Warned<api::BucketErased>> {
-        self.ledger.prepare_erasure().map_err(errors::ledger)?;
+        self.ledger.prepare_erasure()?;
         let listed = self.deleted_buckets()?.only(wanted)?.clone();
         let warnings = Roles::of(self).check(Step::Erase(&self.still_kept(&listed)?.id), force)?;
 

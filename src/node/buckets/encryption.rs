@@ -13,7 +13,7 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use crate::registry::BucketConf;
 use crate::{recovery_key, text_file};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
@@ -132,7 +132,7 @@ impl Node {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn is_encrypted(&self, id: &BucketId) -> Result<bool> {
-        let known = self.ledger.bucket(id).map_err(errors::ledger)?;
+        let known = self.ledger.bucket(id)?;
         Ok(known.is_some_and(|known| known.record.kind == wizefs_ledger::BucketKind::Sealed))
     }
 
@@ -153,7 +153,7 @@ impl Node {
         let Counts { files, directories, bytes } = bucket.counts;
         let key = TreePath::new(KEY_FILE.as_bytes()).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
         let stored = match bucket.record.kind {
-            wizefs_ledger::BucketKind::Sealed => self.ledger.entry(&bucket.id, &key).map_err(errors::ledger)?,
+            wizefs_ledger::BucketKind::Sealed => self.ledger.entry(&bucket.id, &key)?,
             _ => None,
         };
         let Some(EntryNode::Leaf(Leaf { content: Content::File { size, .. }, .. })) = stored.map(|entry| entry.node)
@@ -302,7 +302,7 @@ impl Node {
         let used = bucket.fs()?;
         let AnyBucket::Sealed(fs) = &*used else { return Ok(()) };
         let path = BucketPath::new(KEY_FILE).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
-        fs.inner().put(&path, Some(0o600), None, &mut &file[..]).map_err(errors::fs)?;
+        fs.inner().put(&path, Some(0o600), None, &mut &file[..])?;
         Ok(())
     }
 
@@ -316,7 +316,7 @@ impl Node {
             return Ok(false);
         }
         let state = self.registry.lock().state_dir(name);
-        is_all_recorded(&state).map(|is_all| !is_all).map_err(errors::fs)
+        Ok(is_all_recorded(&state).map(|is_all| !is_all)?)
     }
 
     /// This node has only a copy of a bucket from now on. Its own key file would keep an old passphrase, because the new home changes
@@ -390,7 +390,7 @@ impl Node {
                 .map_err(|error| Error { kind: Kind::Passphrase, ..error })?,
             (None, None) => return Ok(None),
         };
-        if !wizefs_fs::sealed::is_key_of(&conf.originpath, key.secret()).map_err(errors::fs)? {
+        if !wizefs_fs::sealed::is_key_of(&conf.originpath, key.secret())? {
             return Err(Error::new(
                 Kind::Passphrase,
                 format!("this is the recovery key of another bucket than {name}"),

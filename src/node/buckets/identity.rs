@@ -4,13 +4,13 @@ use super::backing;
 use super::conf::bucket_id;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
+use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::mounts::in_place;
 use crate::node::mounts::mountpoint::{self, MountedThere};
 use crate::node::past::top_folder;
 use crate::node::snapshots::RightsAt;
-use crate::node::{Node, errors};
 use crate::registry::BucketConf;
 use crate::state_file;
 use serde::{Deserialize, Serialize};
@@ -162,13 +162,13 @@ impl<'a> Backing<'a> {
             Error::io(Kind::Failed, format!("cannot set the permissions of {}", folder.display()), &e)
         };
         let top = File::open(folder).map_err(failed)?;
-        let past = node.ledger.past(&id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let past = node.ledger.past(&id, &mut |_| ControlFlow::Continue(()))?;
         let rights = past.map(|past| {
             RightsAt::new(node, &past, past.end())?.of(node, &TreePath::root(), &top_folder(&id, None), None)
         });
         match rights.transpose()?.filter(|rights| rights.is_listed) {
             // An ordinary user cannot set the owner or the group. The entry then gets fewer permissions.
-            Some(rights) => rights.metadata.give_to(&top).map(drop).map_err(errors::fs),
+            Some(rights) => rights.metadata.give_to(&top).map(drop).map_err(Error::from),
             None if is_empty && conf.adopted => {
                 let mode = top.metadata().map_err(failed)?.mode();
                 top.set_permissions(Permissions::from_mode(mode & 0o7770)).map_err(failed)
@@ -228,7 +228,7 @@ impl<'a> Backing<'a> {
         }
 
         let state = self.node.registry.lock().state_dir(name);
-        if wizefs_fs::recover::Session::abandon(&state).map_err(errors::fs)? {
+        if wizefs_fs::recover::Session::abandon(&state)? {
             let copies = Copies::of(self.node);
             copies.note_warnings(name, copies.advise_rollback(name, &bucket_id(self.conf)?, "after wizefs repair")?)?;
         }
@@ -304,7 +304,7 @@ impl<'a> Backing<'a> {
             }
             if files.len() < SAMPLE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        visited.map_err(errors::ledger).map(|()| files)
+        visited.map_err(Error::from).map(|()| files)
     }
 
     fn judge(&self, found: Found) -> Result<()> {

@@ -14,7 +14,7 @@ use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::versions::Versions;
-use crate::node::{Node, WantedMounts, errors};
+use crate::node::{Node, WantedMounts};
 use crate::registry::{self, BucketConf};
 use crate::root::{Root, make_folder};
 use crate::text_file;
@@ -156,7 +156,7 @@ impl Node {
 
         let mut unsettled = Vec::new();
         for id in ids {
-            let Some(bucket) = self.ledger.bucket(&id).map_err(errors::ledger)? else { continue };
+            let Some(bucket) = self.ledger.bucket(&id)? else { continue };
             let is_returning = self.needs_name(&bucket) && KeptFolder::of(&self.root, &id).exists();
             if is_returning || self.outdated_name(&bucket)?.is_some() {
                 unsettled.push(bucket);
@@ -171,7 +171,7 @@ impl Node {
     /// [`Kind::BucketExists`] while another folder has its name.
     pub(in crate::node) fn settle_folder(&self, id: &BucketId) -> Result<()> {
         let _one_at_a_time = self.lifecycle.lock();
-        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
+        let Some(bucket) = self.ledger.bucket(id)? else { return Ok(()) };
         if let Some(name) = self.outdated_name(&bucket)? {
             if self.mount_state(&name).0 != api::MountState::Unmounted {
                 self.unmount_now(&name, true)?;

@@ -10,7 +10,7 @@ use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::health::incidents;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use crate::notary::bucket_key;
 use crate::problem::{Code, Problem};
 use std::ops::ControlFlow;
@@ -35,7 +35,7 @@ impl Node {
             notices.extend(Notice::decode(&key[prefix.len()..]).map(|notice| (key.to_vec(), notice)));
             ControlFlow::Continue(())
         });
-        scanned.map_err(errors::ledger)?;
+        scanned?;
         if notices.is_empty() {
             return Ok([0; 3]);
         }
@@ -65,13 +65,13 @@ impl Node {
 
         self.add_findings(name, findings);
         self.note_lost(name, &lost)?;
-        self.ledger.write_local(&done).map_err(errors::ledger)?;
+        self.ledger.write_local(&done)?;
         Ok(waiting)
     }
 
     /// What is known about a stored path without reading it. It may have been repaired since its notice.
     fn present_finding(&self, bucket: &OpenBucket, fs: &AnyBucket, stored: &BucketPath) -> Result<Option<Finding>> {
-        let entry = self.ledger.entry(&bucket.id, &tree_path(stored)?).map_err(errors::ledger)?;
+        let entry = self.ledger.entry(&bucket.id, &tree_path(stored)?)?;
         let Ok(is_unrecorded) = fs.inspect(stored).and_then(|_| fs.has_unrecorded(stored)) else {
             // It may have been moved.
             CheckTimes::of(self).request(&Target::Files(bucket.name.clone()));
@@ -124,7 +124,7 @@ impl Node {
             seen += 1;
             if seen < SEARCHED { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        visited.map(|()| paths).map_err(errors::ledger)
+        Ok(visited.map(|()| paths)?)
     }
 
     /// The size of the log before the blocks of this time or later.
@@ -133,7 +133,7 @@ impl Node {
         let mut size = 0;
         while !heights.is_empty() {
             let middle = heights.start.midpoint(heights.end);
-            match self.ledger.block(middle).map_err(errors::ledger)? {
+            match self.ledger.block(middle)? {
                 Some(block) if block.header.time_us < time_us => {
                     size = block.header.log_size;
                     heights.start = middle + 1;

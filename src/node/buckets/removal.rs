@@ -10,7 +10,7 @@ use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
 use crate::node::mounts::guard::Guard;
 use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, PastMounts, WantedMounts, errors};
+use crate::node::{Node, PastMounts, WantedMounts};
 use crate::notary::Notary;
 use crate::registry::{BucketConf, Registry, move_folder};
 use crate::root::Root;
@@ -53,8 +53,8 @@ impl Node {
             Ok((bucket_id(&conf)?, copies.deletes_only_copy(&conf, how.copy)?))
         };
         let (id, is_copy) = role()?;
-        self.ledger.prepare_erasure().map_err(errors::ledger)?;
-        let warning = match self.ledger.bucket(&id).map_err(errors::ledger)? {
+        self.ledger.prepare_erasure()?;
+        let warning = match self.ledger.bucket(&id)? {
             Some(bucket) if is_copy => Roles::of(self).check(Step::DropCopy(&bucket), how.force)?,
             _ => Roles::of(self).check(Step::Erase(&id), how.force)?,
         };
@@ -68,7 +68,7 @@ impl Node {
         let _paused = copies.pause_new_copies();
         let reply = self.delete_checked(name, Deletion { copy: is_copy, ..how })?;
         // Under stake, this may be the last copy of a deleted bucket. Only `--copy` erases that at once.
-        let is_deleted = self.ledger.bucket(&id).map_err(errors::ledger)?.is_some_and(|bucket| bucket.record.closed);
+        let is_deleted = self.ledger.bucket(&id)?.is_some_and(|bucket| bucket.record.closed);
         let days = if !is_copy || is_deleted && !how.copy {
             Versions::of(self).begin_days(&id)
         } else {
@@ -86,10 +86,7 @@ impl Node {
     /// Record the deletion of a bucket of this node. Its folder moves only after the chain has accepted that, unless `force`.
     fn state_deletion(&self, id: BucketId, force: bool) -> Result<wizefs_ledger::TxId> {
         let is_open = || {
-            self.ledger
-                .bucket(&id)
-                .map(|found| found.is_some_and(|bucket| !bucket.record.closed))
-                .map_err(errors::ledger)
+            self.ledger.bucket(&id).map(|found| found.is_some_and(|bucket| !bucket.record.closed)).map_err(Error::from)
         };
         Holds::of(self).refuse(&id)?;
         let txid = if is_open()? { self.state_on_ledger(Statement::DeleteBucket { bucket: id })? } else { id };
@@ -147,7 +144,7 @@ impl Node {
         if let Some(packs) = Versions::of(self).packs(&bucket_id(conf)?) {
             packs.set_keeps_replaced(false);
         }
-        self.bucket(&conf.origin)?.fs()?.sync().map_err(errors::fs)?;
+        self.bucket(&conf.origin)?.fs()?.sync()?;
         self.close_bucket(&conf.origin)?;
         if is_behind() {
             let text =
@@ -205,7 +202,7 @@ impl Node {
     /// After a crash, take a bucket out of the list if its folder is kept under its id.
     pub(super) fn unlist_if_kept(&self, id: &BucketId) -> Result<()> {
         let Ok(BucketConf { origin, .. }) = KeptFolder::of(&self.root, id).conf() else { return Ok(()) };
-        let named = self.ledger.bucket_named(origin.as_str()).map_err(errors::ledger)?;
+        let named = self.ledger.bucket_named(origin.as_str())?;
         let is_name_of_other = named.is_some_and(|bucket| bucket.id != *id);
         let mut registry = self.registry.lock();
         if is_name_of_other || registry.state_dir(&origin).exists() { Ok(()) } else { registry.remove_bucket(&origin) }

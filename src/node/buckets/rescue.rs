@@ -5,7 +5,6 @@
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
-use crate::node::errors;
 use crate::recovery_key;
 use std::path::{Path, PathBuf};
 use wizefs_fs::sealed::{KEY_FILE, find_stored, has_stored_names, is_key_of, is_stored, key_files_of, top_of};
@@ -46,7 +45,7 @@ impl Rescue {
     /// [`Kind::FileMissing`] if the recovery file does not exist.
     pub(super) fn key(&self, passphrase: &[u8]) -> Result<BucketKey> {
         let folder = self.stored.display();
-        let is_its = |key: &BucketKey| is_key_of(&self.stored, key.secret()).map_err(errors::fs);
+        let is_its = |key: &BucketKey| is_key_of(&self.stored, key.secret()).map_err(Error::from);
         if let Some(path) = &self.recovery {
             if !path.exists() {
                 let text =

@@ -2,7 +2,6 @@
 
 use crate::api::TIME_KEY;
 use crate::error::Result;
-use crate::node::errors;
 use wizefs_ledger::{Body, Envelope, Ledger, Logged};
 
 /// The most entries that are read to count the changes among them.
@@ -32,12 +31,12 @@ pub(crate) fn changes_since(ledger: &Ledger, size: u64) -> Result<Changes> {
     let read_until = tip.log_size.min(size.saturating_add(MAX_READ));
     let mut changes = Changes::default();
     for index in (size..read_until).rev() {
-        if let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)?.filter(is_change) {
+        if let Some(logged) = ledger.transaction_at(index)?.filter(is_change) {
             changes = Changes { count: changes.count + 1, since_us: logged.time_us };
         }
     }
     if read_until < tip.log_size {
-        let height = ledger.block_of(read_until - 1).map_err(errors::ledger)?.map_or(0, |block| block.header.height);
+        let height = ledger.block_of(read_until - 1)?.map_or(0, |block| block.header.height);
         changes.count += (tip.log_size - read_until).saturating_sub(tip.height - height);
     }
     Ok(changes)
@@ -46,7 +45,7 @@ pub(crate) fn changes_since(ledger: &Ledger, size: u64) -> Result<Changes> {
 /// The time of the first change after a log of this size. It reads no further.
 pub(crate) fn first_change_since(ledger: &Ledger, size: u64) -> Result<Option<u64>> {
     for index in size..ledger.size() {
-        if let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)?.filter(is_change) {
+        if let Some(logged) = ledger.transaction_at(index)?.filter(is_change) {
             return Ok(Some(logged.time_us));
         }
     }

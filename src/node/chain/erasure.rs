@@ -5,11 +5,11 @@ use super::notes::Notes;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Caller;
 use crate::node::copies::Copies;
 use crate::node::snapshots::{self, Snapshots};
 use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, errors};
 use crate::notary::Notary;
 use crate::when::When;
 use wizefs_ledger::{BucketId, Standing, Transaction, TxId};
@@ -34,7 +34,7 @@ impl Node {
         }
 
         if !dry_run {
-            self.ledger.prepare_erasure().map_err(errors::ledger)?;
+            self.ledger.prepare_erasure()?;
         }
 
         let wait = |name: BucketName| self.wait_before_erasure(&name, &wizefs_fs::BucketPath::ROOT).0;
@@ -57,14 +57,13 @@ impl Node {
         if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
             return reply(place, None);
         }
-        let wizefs_ledger::Forgotten { index, block, bucket } =
-            self.ledger.may_forget(&txid).map_err(errors::ledger)?;
+        let wizefs_ledger::Forgotten { index, block, bucket } = self.ledger.may_forget(&txid)?;
         Holds::of(self).refuse(&bucket)?;
         self.refuse_while_undeletable(&bucket)?;
         // The bytes of a note or of names are still on the disk.
         if bucket == BucketId::ZERO {
             if !dry_run {
-                self.ledger.forget_value(&txid).map_err(errors::ledger)?;
+                self.ledger.forget_value(&txid)?;
             }
             return reply((index, block), None);
         }
@@ -79,12 +78,12 @@ impl Node {
         let content_stays = Versions::of(self).forget(
             (&bucket, &txid),
             Some(&|| {
-                let known = self.ledger.bucket(&bucket).map_err(errors::ledger)?;
+                let known = self.ledger.bucket(&bucket)?;
                 if known.is_some_and(|known| known.record.closed) {
                     // The deleted bucket may have left notes in the ledger. Remove them before `forget` rewrites the ledger's files.
-                    Notary::clear(&self.ledger, &bucket).map_err(errors::ledger)?;
+                    Notary::clear(&self.ledger, &bucket)?;
                 }
-                self.ledger.forget(&txid).map(drop).map_err(errors::ledger)
+                self.ledger.forget(&txid).map(drop).map_err(Error::from)
             }),
         )?;
         if let Err(error) = self.erase_ended_intents(&bucket) {
@@ -97,7 +96,7 @@ impl Node {
 
     /// Take a snapshot before the last change of a bucket is erased. Otherwise its next home would reuse the number, and so hide the gap.
     fn preserve_last_number(&self, id: &BucketId, txid: &wizefs_ledger::TxId) -> Result<()> {
-        let Some(bucket) = self.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
+        let Some(bucket) = self.ledger.bucket(id)? else { return Ok(()) };
         let erased = self.logged(txid)?.and_then(|logged| Some(logged.transaction?.file()?.change));
         let last = Copies::of(self).last_change_in(id)?.map(|last| last.number);
         if bucket.record.closed || erased != last || erased <= Some(Snapshots::of(self, id).last_number()?) {
@@ -119,7 +118,7 @@ impl Node {
             return Err(error.hint("wizefs versions and wizefs log --json print them"));
         };
 
-        match &self.ledger.transactions_beginning(&digits).map_err(errors::ledger)?[..] {
+        match &self.ledger.transactions_beginning(&digits)?[..] {
             [logged] => Ok(logged.txid),
             [] => Err(Error::new(Kind::Refused, format!("there is no transaction {digits}"))),
             _ => Err(Error::new(Kind::Usage, format!("{digits} is ambiguous: several transactions begin with it"))),
@@ -128,11 +127,11 @@ impl Node {
 
     /// Remove ended intents of a bucket, because they contain names. If the bucket is not open, opening it removes them.
     fn erase_ended_intents(&self, id: &BucketId) -> Result<()> {
-        let Some(known) = self.ledger.bucket(id).map_err(errors::ledger)?.filter(|known| !known.record.closed) else {
+        let Some(known) = self.ledger.bucket(id)?.filter(|known| !known.record.closed) else {
             return Ok(());
         };
         let bucket = self.bucket(&BucketName::new(known.record.name.as_str())?)?;
         let fs = bucket.fs()?;
-        fs.erase_ended_intents().map_err(errors::fs)
+        Ok(fs.erase_ended_intents()?)
     }
 }

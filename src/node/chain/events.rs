@@ -7,8 +7,8 @@ use super::history::Names;
 use crate::api::{self, Event};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Caller;
-use crate::node::{Node, errors};
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::fmt;
@@ -178,7 +178,7 @@ impl Node {
         const MOST: u64 = 256;
         cursor.not_after(self.height());
         let mut sent = self.events.own_after(cursor);
-        let Some(block) = self.ledger.block(cursor.height).map_err(errors::ledger)? else { return Ok(sent) };
+        let Some(block) = self.ledger.block(cursor.height)? else { return Ok(sent) };
         let header = &block.header;
         if cursor.sent == 0 {
             cursor.sent = 1;
@@ -190,7 +190,7 @@ impl Node {
         let end = header.log_size.min(next.saturating_add(MOST));
         for index in next..end {
             cursor.sent += 1;
-            if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)?
+            if let Some(logged) = self.ledger.transaction_at(index)?
                 && names.shows(self, &logged)?
             {
                 sent.push((*cursor, Event::Transaction(Box::new(names.line(self, &logged)?))));

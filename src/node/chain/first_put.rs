@@ -4,7 +4,6 @@
 //! move also the one whose entry it moved (`source`). The run ends at another content, a removal, or an erased transaction.
 
 use crate::error::Result;
-use crate::node::errors;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 use wizefs_ledger::state::EntryVersion;
@@ -27,7 +26,7 @@ pub(super) fn first_put(
     // Each entry comes with those that its moves have replaced. They continue the run only if the entry has the content.
     let mut entries: Vec<(Place, Vec<Place>)> = vec![(entry, Vec::new())];
     while let Some(((txid, path), mut replaced)) = entries.pop() {
-        let logged = ledger.transaction(&txid).map_err(errors::ledger)?;
+        let logged = ledger.transaction(&txid)?;
         let Some(logged) = logged.filter(|_| seen.insert((txid, path.clone()))) else { continue };
         let Some(change) = logged.transaction.as_ref().and_then(Transaction::file) else { continue };
         let (moved, before) = match &change.op {
@@ -61,7 +60,7 @@ pub(super) fn last_put(
     let history = History::Path(*bucket, entry.1.clone());
     let mut entries = vec![entry];
     while let Some((txid, path)) = entries.pop() {
-        let logged = ledger.transaction(&txid).map_err(errors::ledger)?;
+        let logged = ledger.transaction(&txid)?;
         let Some(logged) = logged.filter(|_| seen.insert((txid, path.clone()))) else { continue };
         let Some(change) = logged.transaction.as_ref().and_then(Transaction::file) else {
             entries.extend(before_erased(ledger, &history, &logged, &path)?);
@@ -97,7 +96,7 @@ fn before_erased(ledger: &Ledger, history: &History, erased: &Logged, path: &Tre
         before = target.filter(|target| name(target) == name(path)).map(|target| (txid, target.clone()));
         ControlFlow::Break(())
     });
-    visited.map(|()| before).map_err(errors::ledger)
+    Ok(visited.map(|()| before)?)
 }
 
 fn entry_of(txid: TxId, change: &FileBody, put: &Put) -> Entry {

@@ -67,7 +67,7 @@ impl Node {
         let history = self.history_of(scope)?;
         let mut names = Names::new(caller);
         if has_events && let History::Bucket(id) | History::Path(id, _) = &history {
-            names.past = self.ledger.past(id, &mut |_| lines.are_read()).map_err(errors::ledger)?;
+            names.past = self.ledger.past(id, &mut |_| lines.are_read())?;
         }
         if query.follow || query.from.is_some() {
             return self.follow(&history, query, &mut names, lines);
@@ -91,7 +91,7 @@ impl Node {
             Ok(()) => Ok(true),
             Err(LedgerError::Poisoned(_) | LedgerError::Full) => Ok(false),
             Err(LedgerError::Store(_)) if self.ledger.failing().is_some() => Ok(false),
-            Err(error) => Err(errors::ledger(error)),
+            Err(error) => Err(Error::from(error)),
         }
     }
 
@@ -191,7 +191,7 @@ impl Node {
         if visited.is_ok() && flow.is_continue() {
             let _ended = notes.into_iter().rev().map(Some).try_for_each(visit);
         }
-        visited.map_err(errors::ledger)
+        Ok(visited?)
     }
 
     /// Return a block by height or hash. Without either, return the newest one.
@@ -209,11 +209,11 @@ impl Node {
             let text = format!("there is no block {}", which.unwrap_or_default());
             Error::new(Kind::NotFound, text).hint("wizefs status shows the height of the newest block")
         };
-        let block = found.map_err(errors::ledger)?.ok_or_else(missing)?;
+        let block = found?.ok_or_else(missing)?;
         let (header, mut names) = (&block.header, Names::new(caller));
         let mut transactions = Vec::with_capacity(header.count as usize);
         for index in header.first_index..header.log_size {
-            if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? {
+            if let Some(logged) = self.ledger.transaction_at(index)? {
                 transactions.push(names.line(self, &logged)?);
             }
         }
@@ -243,7 +243,7 @@ impl Node {
             Ok(bucket) => (bucket.id, bucket.tree_path(path)?),
             Err(locked) if locked.kind == Kind::Passphrase => return Err(locked),
             Err(absent) if absent.kind == Kind::BucketUnknown => {
-                match self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+                match self.ledger.bucket_named(name.as_str())? {
                     // Without the keys, the name of a path in the ledger is unknown.
                     Some(known) if path.is_root() || !self.is_encrypted(&known.id)? => (known.id, tree_path(path)?),
                     _ => return Err(absent),
@@ -263,7 +263,7 @@ impl Node {
             each(replayed(progress))?;
             self.unless_stopping()
         });
-        let report = report.map_err(errors::ledger)?;
+        let report = report?;
         if !report.cancelled {
             CheckTimes::of(self).note(&Target::Ledger);
         }
@@ -303,7 +303,7 @@ impl Node {
     pub(crate) fn transaction(&self, caller: &Caller, txid: &str) -> Result<api::TransactionDetails> {
         let missing = || Error::new(Kind::NotFound, format!("there is no transaction {txid}"));
         let id: wizefs_ledger::Hash = txid.parse().map_err(|_| missing())?;
-        let logged = self.ledger.transaction(&id).map_err(errors::ledger)?.ok_or_else(missing)?;
+        let logged = self.ledger.transaction(&id)?.ok_or_else(missing)?;
         let mut names = Names::new(caller);
         let is_shown = !names.is_withheld(self, &logged)?;
         let shown = logged.transaction.as_ref().filter(|_| is_shown);
@@ -319,7 +319,7 @@ impl Node {
         let next = self.ledger.tip().header.height + 1;
         let end = before.unwrap_or(next).min(next);
         let heights = (end.saturating_sub(n)..end).rev();
-        let blocks = heights.filter_map(|height| self.ledger.block(height).map_err(errors::ledger).transpose());
+        let blocks = heights.filter_map(|height| self.ledger.block(height).map_err(Error::from).transpose());
         Ok(api::Heads { v: api::V, blocks: blocks.map(|block| Ok(log_line::head(&block?))).collect::<Result<_>>()? })
     }
 }
@@ -428,7 +428,7 @@ impl Names {
         let pair = transaction.and_then(|transaction| transaction.pair());
         let of_note = || pair.and_then(api::NoteRecord::parse).map(|note| note.change).filter(|change| *change > 0);
         let change = transaction.and_then(|transaction| transaction.file()).map(|file| file.change).or_else(of_note);
-        let record = self.actors.of(&node.attribution, logged).map_err(errors::ledger)?;
+        let record = self.actors.of(&node.attribution, logged)?;
         let by = record.map(|record| record.by.clone()).or_else(|| Some(api::WhoRecord::parse(pair?)?.1));
         let line = self.line(node, logged)?;
         Ok(api::LogLine {
@@ -470,8 +470,8 @@ impl Names {
         if let Some(is_withheld) = self.withheld.get(&id) {
             return Ok(*is_withheld);
         }
-        let is_withheld = self.caller.is_kept_from_mail()
-            && node.ledger.bucket(&id).map_err(errors::ledger)?.is_some_and(|bucket| node.was_mail(&bucket));
+        let is_withheld =
+            self.caller.is_kept_from_mail() && node.ledger.bucket(&id)?.is_some_and(|bucket| node.was_mail(&bucket));
         self.withheld.insert(id, is_withheld);
         Ok(is_withheld)
     }
@@ -487,7 +487,7 @@ impl Names {
         }
         match transaction.body() {
             Some(Body::Token(_)) => {
-                if let Some(id) = node.ledger.token_changed_by(&logged.txid).map_err(errors::ledger)? {
+                if let Some(id) = node.ledger.token_changed_by(&logged.txid)? {
                     (line.sha256, line.token) = (Some(id.to_string()), node.token_event(&id, logged)?);
                 }
             }
@@ -512,7 +512,7 @@ impl Names {
         if let Some(known) = self.buckets.get(&id) {
             return Ok(known.clone());
         }
-        let bucket = node.ledger.bucket(&id).map_err(errors::ledger)?;
+        let bucket = node.ledger.bucket(&id)?;
         let name = bucket.map(|bucket| bucket.record.name.to_string());
         let known = (name, node.unlocked_keys(&id));
         self.buckets.insert(id, known.clone());

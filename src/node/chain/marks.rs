@@ -5,7 +5,6 @@
 
 use super::first_put::last_put;
 use crate::error::Result;
-use crate::node::errors;
 use crate::notary::bucket_key;
 use crate::peer::copying::PassedMark;
 use std::ops::ControlFlow;
@@ -33,7 +32,7 @@ impl<'a> Marks<'a> {
     pub(crate) fn provenance(&self, blake3: Option<[u8; 32]>) -> Result<Provenance> {
         let Some(blake3) = blake3 else { return Ok(Provenance::decode(None)) };
         let row = self.ledger.local(&bucket_key(self.bucket, b'r', &Provenance::key(&blake3)));
-        Ok(Provenance::decode(row.map_err(errors::ledger)?))
+        Ok(Provenance::decode(row?))
     }
 
     /// The rows that say which contents are damage or only found, for a backup.
@@ -51,7 +50,7 @@ impl<'a> Marks<'a> {
             }
             ControlFlow::Continue(())
         });
-        scanned.map(|()| [damaged, found].concat()).map_err(errors::ledger)
+        Ok(scanned.map(|()| [damaged, found].concat())?)
     }
 
     /// The same for the next home.
@@ -65,12 +64,12 @@ impl<'a> Marks<'a> {
         let row = |(key, value): &PassedMark| {
             (bucket_key(self.bucket, b'r', &[Provenance::PREFIX, key].concat()), Some(value.to_vec()))
         };
-        self.ledger.write_local(&Vec::from_iter(marks.iter().map(row))).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&Vec::from_iter(marks.iter().map(row)))?)
     }
 
     /// The change with this id, unless it is erased.
     fn change(&self, txid: &TxId) -> Result<Option<FileBody>> {
-        let transaction = self.ledger.bare_transaction(txid).map_err(errors::ledger)?;
+        let transaction = self.ledger.bare_transaction(txid)?;
         Ok(transaction.and_then(|transaction| transaction.file().cloned()))
     }
 
@@ -140,7 +139,7 @@ impl<'a> Marks<'a> {
     /// The put that a damaged one continues without naming it, and its path.
     fn origin(&self, put: &Put) -> Result<Option<(TxId, TreePath)>> {
         let Some((_, Some(blake3))) = put.content.file() else { return Ok(None) };
-        let row = self.ledger.local(&self.origin_key(&blake3, &put.path)).map_err(errors::ledger)?;
+        let row = self.ledger.local(&self.origin_key(&blake3, &put.path))?;
         let Some(txid) = row.and_then(|row| row.try_into().ok()).map(Hash) else { return Ok(None) };
         Ok(self.change(&txid)?.map(|change| (txid, change.op.paths().0.clone())))
     }
@@ -158,7 +157,7 @@ impl<'a> Marks<'a> {
 
         let Some(good) = self.last_good(entry, path)? else { return Ok(()) };
         let row = (self.origin_key(&blake3, path), Some(good.txid.0.to_vec()));
-        self.ledger.write_local(&[row]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[row])?)
     }
 
     /// As [`Marks::is_new`], and it has not taken the place of a recorded file or folder.
@@ -180,7 +179,7 @@ impl<'a> Marks<'a> {
             if !self.is_found_folder(&entry)? {
                 return Ok(false);
             }
-            for (name, child) in self.ledger.list(self.bucket, &path).map_err(errors::ledger)?.unwrap_or_default() {
+            for (name, child) in self.ledger.list(self.bucket, &path)?.unwrap_or_default() {
                 left.extend(path.join(&name).map(|path| (path, child)));
             }
         }
@@ -189,7 +188,7 @@ impl<'a> Marks<'a> {
 
     /// The file at a path for the bucket's recorder, or with `is_vouched` its last content that is not foreign.
     pub(super) fn ledger_entry(&self, path: &TreePath, is_vouched: bool) -> Result<Option<LedgerEntry>> {
-        let entry = match self.ledger.entry(self.bucket, path).map_err(errors::ledger)? {
+        let entry = match self.ledger.entry(self.bucket, path)? {
             Some(entry) if is_vouched && is_foreign(&entry) => self.last_vouched(&entry, path)?,
             entry => entry,
         };
@@ -230,7 +229,7 @@ impl<'a> Marks<'a> {
         };
 
         let history = History::Path(*self.bucket, path);
-        self.ledger.visit_history(&history, Order::NewestFirst, None, &mut visit).map_err(errors::ledger)?;
+        self.ledger.visit_history(&history, Order::NewestFirst, None, &mut visit)?;
         Ok(had_it)
     }
 }

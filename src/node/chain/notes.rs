@@ -7,7 +7,7 @@ use crate::node::access::{Action, Caller};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::versions::Holds;
-use crate::node::{Node, errors, past};
+use crate::node::{Node, past};
 use std::collections::HashSet;
 use std::ops::{ControlFlow, Range};
 use wizefs_fs::{Actors, BucketPath};
@@ -76,7 +76,7 @@ impl<'n> Notes<'n> {
         let id = self.check(name, text)?;
         let _numbering = self.node.numbering.lock();
         let mut number = self.newest_before(&id, u64::MAX)?.map_or(0, |note| note.number) + 1;
-        while self.node.ledger.pending_value(&NoteRecord::key(&id, number)).map_err(errors::ledger)?.is_some() {
+        while self.node.ledger.pending_value(&NoteRecord::key(&id, number))?.is_some() {
             number += 1;
         }
         let draft = |(number, subject): (u64, &Subject)| {
@@ -105,11 +105,11 @@ impl<'n> Notes<'n> {
             }
             return Ok(change.change);
         }
-        let last = match ledger.entry(id, &stored).map_err(errors::ledger)? {
+        let last = match ledger.entry(id, &stored)? {
             Some(entry) if entry.is_directory() => return Ok(0),
             Some(entry) => self.node.logged(&entry.txid)?,
             None if path.is_root() => return Ok(0),
-            None => ledger.last_change(id, &stored).map_err(errors::ledger)?,
+            None => ledger.last_change(id, &stored)?,
         };
         last.as_ref().and_then(change_of).ok_or_else(|| {
             let error = Error::new(Kind::FileMissing, format!("the history of {name} has no {path}"));
@@ -119,7 +119,7 @@ impl<'n> Notes<'n> {
 
     fn newest_before(&self, id: &BucketId, number: u64) -> Result<Option<Note>> {
         let from = NoteRecord::key(id, number.saturating_sub(1));
-        let found = self.node.ledger.nearest_value(&from, Direction::Backward).map_err(errors::ledger)?;
+        let found = self.node.ledger.nearest_value(&from, Direction::Backward)?;
         let Some((key, stored)) = found else { return Ok(None) };
         let Some((_, own)) = NoteRecord::key_parts(&key).filter(|(of, own)| of == id && *own < number) else {
             return Ok(None);
@@ -170,7 +170,7 @@ impl<'n> Notes<'n> {
             changes.extend(logged.as_ref().and_then(change_of));
             ControlFlow::Continue(())
         });
-        visited.map(|()| changes).map_err(errors::ledger)
+        Ok(visited.map(|()| changes)?)
     }
 
     /// Whether a transaction is a note or a record of names.
@@ -191,18 +191,18 @@ impl<'n> Notes<'n> {
         let (Some(Pair { key, .. }), Some(place)) = (pair, index.zip(block)) else { return Ok(None) };
         let buckets = match NoteRecord::key_parts(key) {
             Some((bucket, _)) => vec![bucket],
-            None => ledger.buckets().map_err(errors::ledger)?.iter().map(|one| one.id).collect(),
+            None => ledger.buckets()?.iter().map(|one| one.id).collect(),
         };
         buckets.iter().try_for_each(|bucket| Holds::of(self.node).refuse(bucket))?;
         if !dry_run {
             let (id, row) = (key.strip_prefix(WHO_KEY), [ERASING_ROW, &txid.0].concat());
-            id.map_or(Ok(()), |id| self.node.attribution.forget(id)).map_err(errors::ledger)?;
-            ledger.write_local(&[(row.clone(), Some(Vec::new()))]).map_err(errors::ledger)?;
+            id.map_or(Ok(()), |id| self.node.attribution.forget(id))?;
+            ledger.write_local(&[(row.clone(), Some(Vec::new()))])?;
             // Otherwise those who erase their own name would record it again.
             let _nobody = id.map(|_| Actors::default().act());
             // The state has the value too. An empty one keeps the number of a note in use.
             self.node.record_and_seal(vec![setting(key, &[])?])?;
-            ledger.forget_value(txid).and_then(|_| ledger.write_local(&[(row, None)])).map_err(errors::ledger)?;
+            ledger.forget_value(txid).and_then(|_| ledger.write_local(&[(row, None)]))?;
         }
         Ok(Some(place))
     }
@@ -214,7 +214,7 @@ impl<'n> Notes<'n> {
             notes.extend(key.last_chunk().copied().map(Hash));
             ControlFlow::Continue(())
         });
-        begun.map_err(errors::ledger)?;
+        begun?;
         let transaction = self.node.logged(txid)?.and_then(|logged| logged.transaction);
         if let Some(change) = transaction.as_ref().and_then(Transaction::file) {
             self.node.seal()?;

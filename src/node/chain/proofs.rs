@@ -7,7 +7,7 @@ use crate::name::{BucketName, pasted};
 use crate::node::access::Caller;
 use crate::node::cluster::Cluster;
 use crate::node::past::Visibility;
-use crate::node::{Foreign, Node, errors};
+use crate::node::{Foreign, Node};
 use crate::proof_check;
 use crate::proof_check::slice;
 use sha2::{Digest, Sha256};
@@ -47,7 +47,7 @@ impl Node {
         });
         // A node that is alone may have sealed the block itself.
         self.sealer.announce(self);
-        proven.map_err(|error| failed.take().unwrap_or_else(|| errors::ledger(error)))
+        proven.map_err(|error| failed.take().unwrap_or_else(|| Error::from(error)))
     }
 
     /// The block of the switch to stake has no certificate, so proofs need one more.
@@ -155,7 +155,7 @@ impl ProofRequest {
         self.check(name, path, bucket.keys.is_some())?;
         // Under stake, no other member can prevent the proof of a final change, so other changes may stay pending.
         let may_leave_pending = node.ledger.is_staked() && !self.state;
-        bucket.fs()?.record_file(path).map_err(errors::fs)?;
+        bucket.fs()?.record_file(path)?;
         // Only a snapshot gives a hash to a file that is still being written.
         let needs_snapshot = bucket.fs()?.is_pending(path) || node.is_comparing(name);
         let open_writers = match (needs_snapshot, may_leave_pending) {
@@ -175,7 +175,7 @@ impl ProofRequest {
         let state = self.state.then(prove_state).transpose()?;
         let entry = match &state {
             Some(state) => state.check().map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.entry,
-            None => node.ledger.entry(&id, &path_there).map_err(errors::ledger)?,
+            None => node.ledger.entry(&id, &path_there)?,
         };
         let txid = match &entry {
             Some(entry) if entry.leaf().is_some_and(|leaf| matches!(leaf.content.file(), Some((_, None)))) => {
@@ -204,7 +204,7 @@ impl ProofRequest {
             None => node.ledger.prove_earliest(&txid),
         });
         let pending = || Error::new(Kind::Busy, format!("the last change of {name}/{path} is still pending"));
-        let proof = made.map(|made| made.map_err(errors::ledger)?.ok_or_else(pending)).transpose()?;
+        let proof = made.map(|made| made?.ok_or_else(pending)).transpose()?;
         let (proof, state) = node.with_cosignatures(proof, state);
         let checkpoint = match (&proof, &state) {
             (Some(proof), _) => &proof.checkpoint,
@@ -213,8 +213,7 @@ impl ProofRequest {
         };
         let stated = Checkpoint::unchecked(checkpoint);
         let stated = stated.map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
-        let block =
-            proof.as_ref().map(|proof| node.ledger.block_of(proof.index)).transpose().map_err(errors::ledger)?;
+        let block = proof.as_ref().map(|proof| node.ledger.block_of(proof.index)).transpose()?;
         Ok(api::Proof {
             v: api::V,
             txid: txid.map(|txid| txid.to_string()),
@@ -334,7 +333,7 @@ impl Node {
         let name = &proof.bucket;
         let asked = self.bucket(name)?.tree_path(path)?;
 
-        if let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? {
+        if let Some(logged) = self.ledger.transaction_at(index)? {
             let change = logged.transaction.as_ref().and_then(Transaction::file);
             let names_no_other = change.is_some_and(|change| change.op.paths() == (&asked, None));
             if names_no_other || Visibility::of(caller).shows(self, &logged)? {
@@ -372,7 +371,7 @@ impl Node {
 
     /// Find the transaction that states what is at a path. Returns `None` for a folder without its own transaction.
     pub(in crate::node) fn stated_by(&self, entry: &Entry, path: &TreePath) -> Result<Option<TxId>> {
-        let logged = self.ledger.transaction(&entry.content_txid()).map_err(errors::ledger)?;
+        let logged = self.ledger.transaction(&entry.content_txid())?;
         let is_said = |logged: &Logged| {
             let file = logged.transaction.as_ref().and_then(Transaction::file);
             file.is_some_and(|file| entry.is_stated_by(&file.op, path))
@@ -385,8 +384,8 @@ impl Node {
     fn taken_away_by(&self, id: &BucketId, path: &TreePath, surely: bool) -> Result<Option<TxId>> {
         let history = self.ledger.history(&History::Path(*id, path.clone()), Order::NewestFirst, None, 1);
         // If nothing was ever at the path, no transaction removed it, even if the folders above are gone.
-        let Some(newest) = history.map_err(errors::ledger)?.into_iter().next() else { return Ok(None) };
-        let last = self.ledger.last_change(id, path).map_err(errors::ledger)?;
+        let Some(newest) = history?.into_iter().next() else { return Ok(None) };
+        let last = self.ledger.last_change(id, path)?;
         let goes = |logged: &Logged| {
             let file = logged.transaction.as_ref().and_then(Transaction::file);
             file.is_some_and(|file| file.op.takes_away(path))
@@ -402,7 +401,7 @@ impl Node {
     pub(crate) fn slice(&self, name: &BucketName, path: &BucketPath, first: u64, last: u64) -> Result<Vec<u8>> {
         let (recorded, content) = self.get(name, path)?;
         check_range(name, path, recorded.stored.size, (first, last), self.bucket(name)?.keys.is_some())?;
-        content.slice(first, last).map_err(errors::fs)
+        Ok(content.slice(first, last)?)
     }
 
     /// Prove that the current log begins with the log of `old` entries.
@@ -415,7 +414,7 @@ impl Node {
             return Err(Error::new(Kind::Usage, format!("the log has {size} entries, not {old}")));
         }
         self.have_certified_block()?;
-        let proof = self.ledger.prove_since(old).map_err(errors::ledger)?;
+        let proof = self.ledger.prove_since(old)?;
         Ok(api::Consistency { v: api::V, old, proof: proof.to_text() })
     }
 
@@ -424,13 +423,13 @@ impl Node {
     /// # Errors
     /// [`Kind::Usage`] if it is not a checkpoint of the current log.
     pub(crate) fn witnessed(&self, size: u64, root: &Hash) -> Result<()> {
-        let known = self.ledger.log_root(size).map_err(errors::ledger)?;
+        let known = self.ledger.log_root(size)?;
         if known != Some(*root) {
             return Err(Error::new(Kind::Usage, "that is not a checkpoint of this log"));
         }
         let now = jiff::Timestamp::now().as_microsecond();
         let row = (WITNESSED.to_vec(), Some([size.to_be_bytes(), now.to_be_bytes()].concat()));
-        self.ledger.write_local(&[row]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[row])?)
     }
 
     /// The last checkpoint that was saved elsewhere.
@@ -438,11 +437,11 @@ impl Node {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn last_witnessed(&self) -> Result<Option<LastWitnessed>> {
-        let Some(row) = self.ledger.local(WITNESSED).map_err(errors::ledger)? else { return Ok(None) };
+        let Some(row) = self.ledger.local(WITNESSED)? else { return Ok(None) };
         let number = |at: usize| row.get(at..at + 8).and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes);
         let Some(size) = number(0) else { return Ok(None) };
         let time = number(8).and_then(|micros| i64::try_from(micros).ok()).map(api::time);
-        let root = self.ledger.log_root(size).map_err(errors::ledger)?;
+        let root = self.ledger.log_root(size)?;
         Ok(Some(LastWitnessed { size, root: root.map(|root| root.to_string()), time }))
     }
 }

@@ -4,6 +4,7 @@
 //! while there is work, or when it has 4,096 transactions. If sealing is slow, the pause grows up to 5 s.
 
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::chain::marks::Marks;
 use crate::node::cluster::Cluster;
 use crate::node::cluster::{self, rollback};
@@ -11,7 +12,6 @@ use crate::node::files::ledger_paths::tree_path;
 use crate::node::health::mass_changes::DETECTOR;
 use crate::node::snapshots;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::peer::Links;
 use parking_lot::{Condvar, Mutex};
 use std::fs::File;
@@ -147,7 +147,7 @@ impl Sealer {
                 break;
             }
             if node.ledger.standing() == Standing::Together {
-                node.ledger.sync().map_err(errors::ledger)?;
+                node.ledger.sync()?;
                 Cluster::of(node).hand_in_below(end);
                 // Release the lock, so that other threads can send their changes during the wait.
                 drop(took);
@@ -162,7 +162,7 @@ impl Sealer {
     /// Seal the pending transactions below `cut`, whose data is durable.
     fn seal_block(&self, node: &Node, cut: u64) -> Result<()> {
         let changes = node.ledger.pending_changes(cut);
-        let Some(block) = node.ledger.seal(cut).map_err(errors::ledger)? else { return Ok(()) };
+        let Some(block) = node.ledger.seal(cut)? else { return Ok(()) };
         tracing::debug!(height = block.header.height, count = block.header.count, "sealed");
         self.sealed(node, &changes);
         Ok(())
@@ -209,7 +209,7 @@ fn has_unsynced_block(node: &Node) -> bool {
 
 /// Sync the last blocks if no later write has done that, because the other nodes hear only of synced ones.
 fn sync_blocks(node: &Node) -> Result<()> {
-    if has_unsynced_block(node) { node.ledger.sync().map_err(errors::ledger) } else { Ok(()) }
+    if has_unsynced_block(node) { node.ledger.sync().map_err(Error::from) } else { Ok(()) }
 }
 
 /// Make the data and names of a bucket durable. A bucket that is being opened is synced through the path of its backing, because
@@ -220,10 +220,10 @@ fn persist(node: &Node, id: &BucketId) -> Result<()> {
         // The path of a folder that is mounted over itself leads to this node.
         let mounted = bucket.mount.lock().as_ref().map(|mounted| mounted.file_system());
         if let Some(fs) = mounted {
-            return fs.persist().map_err(errors::fs);
+            return Ok(fs.persist()?);
         }
         if let Some(fs) = bucket.fs_at_once() {
-            return fs.persist().map_err(errors::fs);
+            return Ok(fs.persist()?);
         }
     }
     let Some(backing) = node.backing_of(id)? else { return Ok(()) };

@@ -1,12 +1,12 @@
 //! Remembers for good that this log has had another history. Each package states that.
 
 use crate::error::Result;
-use crate::node::{Node, errors};
+use crate::node::Node;
 use crate::offsite::notes::{self, SECOND_HISTORY};
 use wizefs_ledger::Row;
 
 pub(crate) fn is_known(node: &Node) -> Result<bool> {
-    Ok(node.ledger.local(SECOND_HISTORY).map_err(errors::ledger)?.is_some())
+    Ok(node.ledger.local(SECOND_HISTORY)?.is_some())
 }
 
 pub(crate) fn row() -> Row {
@@ -17,5 +17,5 @@ pub(crate) fn note(node: &Node) -> Result<()> {
     if is_known(node)? {
         return Ok(());
     }
-    notes::write_backed_up(node.root(), &node.ledger, row()).map_err(errors::ledger)
+    Ok(notes::write_backed_up(node.root(), &node.ledger, row())?)
 }

@@ -3,14 +3,14 @@
 use crate::api::time_of;
 use crate::clock::HOUR;
 use crate::error::Result;
-use crate::node::{Node, errors};
+use crate::node::Node;
 use wizefs_ledger::Logged;
 
 impl Node {
     /// The time of a transaction's block, if voters have signed it, and the author's time differs by more than an hour.
     pub(crate) fn deviating_block_time(&self, logged: &Logged) -> Result<Option<String>> {
         let Some(height) = logged.block.filter(|_| self.ledger.nodes().is_some()) else { return Ok(None) };
-        let Some(block) = self.ledger.block(height).map_err(errors::ledger)? else { return Ok(None) };
+        let Some(block) = self.ledger.block(height)? else { return Ok(None) };
 
         let deviates = u128::from(block.header.time_us.abs_diff(logged.time_us)) > HOUR.as_micros();
         Ok((block.header.is_staked() && deviates).then(|| time_of(block.header.time_us)))

@@ -1,10 +1,10 @@
 //! Lets a command see what programs have just done. It waits only for the paths and the level that it needs.
 
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::cluster::{self, Cluster};
 use crate::node::past::{has_pending, has_pending_snapshot};
-use crate::node::{Node, errors};
 use crate::warning::{self, Warning};
 use std::time::{Duration, Instant};
 use wizefs_fs::{BucketPath, Delay, Level, Waited};
@@ -45,11 +45,12 @@ impl Node {
     /// Make the last changes at or below a path final, or else durable. The bucket may be locked or have lost its backing, because
     /// its past does not need that.
     pub(crate) fn make_final(&self, name: &BucketName, scope: &BucketPath, level: Level) -> Result<()> {
-        if let Err(error) = self.bucket(name).and_then(|bucket| bucket.fs()?.wait_for(scope, level).map_err(errors::fs))
+        if let Err(error) =
+            self.bucket(name).and_then(|bucket| bucket.fs()?.wait_for(scope, level).map_err(Error::from))
         {
             tracing::debug!(bucket = %name, %error, "nothing is recorded before its past is read");
         }
-        match self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+        match self.ledger.bucket_named(name.as_str())? {
             Some(bucket) if has_pending(self, &bucket.id) || has_pending_snapshot(self, &bucket.id) => {
                 self.seal_unless_stalled()
             }
@@ -86,7 +87,7 @@ impl Node {
         let waited = bucket.fs().and_then(|fs| {
             // A content must not arrive after its erasure.
             fs.finish_copies();
-            fs.wait_for(scope, Level::Saves).map_err(errors::fs)
+            fs.wait_for(scope, Level::Saves).map_err(Error::from)
         });
         Behind(waited.err().map(|error| warning::saves_not_recorded(&error)))
     }

@@ -3,7 +3,6 @@
 use super::Cluster;
 use crate::config;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::peer::PeerKeys;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::task::JoinSet;
@@ -31,7 +30,7 @@ impl Cluster<'_> {
         while self.node.ledger.size() < stated.size && Instant::now() < until {
             std::thread::sleep(Duration::from_millis(20));
         }
-        if self.node.ledger.log_root(stated.size).map_err(errors::ledger)? != Some(stated.root) {
+        if self.node.ledger.log_root(stated.size)? != Some(stated.root) {
             return Err(refused("the log of this node differs, or is not that long yet"));
         }
         let nodes = self.node.ledger.nodes().ok_or_else(|| refused("this node is alone"))?;
@@ -102,7 +101,7 @@ impl Cluster<'_> {
 
     /// Get the key that checks all proofs, if the chain votes by stake.
     pub(crate) fn stake_key(&self) -> Result<Option<StakeKey>> {
-        self.node.ledger.stake_key().map_err(errors::ledger)
+        Ok(self.node.ledger.stake_key()?)
     }
 
     /// Get the key that others need for the proofs of this chain: the stake key, or else that of the log.

@@ -4,7 +4,6 @@ use super::roaming::{Presence, if_it_sleeps};
 use super::{Cluster, rollback};
 use crate::clock::MINUTE;
 use crate::error::{Result, listed};
-use crate::node::errors;
 use crate::node::stake::Stake;
 use crate::notary::MOST_PENDING;
 use crate::problem::{Code, Problem};
@@ -131,7 +130,7 @@ impl Cluster<'_> {
     /// A machine may answer, and still commit no blocks.
     fn lag_of(&self, other: &NodeRecord) -> Result<Option<String>> {
         let Some(height) = self.links().heard(other.number).1 else { return Ok(None) };
-        let Some(next) = self.node.ledger.block(height.saturating_add(1)).map_err(errors::ledger)? else {
+        let Some(next) = self.node.ledger.block(height.saturating_add(1))? else {
             return Ok(None);
         };
 

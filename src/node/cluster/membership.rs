@@ -7,7 +7,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::{Copies, Readers};
-use crate::node::errors;
 use crate::node::stake::Requests;
 use crate::peer::{self, Admitted, Asking, Guest, Invitations, Undelivered};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -324,7 +323,7 @@ impl Cluster<'_> {
             }
             let time_us = api::now_us();
             let draft = Draft { time_us, statement: Statement::Nodes(nodes.clone()) };
-            self.node.ledger.submit_own(vec![draft], &[]).map_err(errors::ledger)?;
+            self.node.ledger.submit_own(vec![draft], &[])?;
             self.node.seal()?;
             if self.node.ledger.nodes().as_ref() == Some(&nodes) {
                 return Ok(nodes);
@@ -376,7 +375,7 @@ impl Cluster<'_> {
         create: impl FnOnce() -> Result<BucketId>,
     ) -> Result<BucketId> {
         let other = || -> Result<Option<String>> {
-            let other = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+            let other = self.node.ledger.bucket_named(name.as_str())?;
             Ok(other.and_then(|other| self.other_node(&other.record.owner)))
         };
         let id = match create() {
@@ -391,7 +390,7 @@ impl Cluster<'_> {
             (Kind::NotFinal, Some(hint)) => error.hint(format!("{hint}. Then run this command again")),
             _ => error,
         })?;
-        match self.node.ledger.bucket(&id).map_err(errors::ledger)? {
+        match self.node.ledger.bucket(&id)? {
             Some(_) => Ok(id),
             None => Err(taken(name, &other()?.unwrap_or_else(|| "another node".to_owned()))),
         }
@@ -421,7 +420,7 @@ impl Cluster<'_> {
 
     /// Get the number and name of a bucket's home, if that is another node.
     pub(crate) fn home_elsewhere(&self, name: &BucketName) -> Result<Option<(u64, String)>> {
-        let Some(bucket) = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else {
+        let Some(bucket) = self.node.ledger.bucket_named(name.as_str())? else {
             return Ok(None);
         };
         let nodes = self.node.ledger.nodes().unwrap_or_default();

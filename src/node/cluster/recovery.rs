@@ -4,7 +4,6 @@ use super::{Cluster, beside};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::roles::{Roles, Step};
-use crate::node::errors;
 use crate::node::stake::Stake;
 use wizefs_cluster::Cluster as Consensus;
 
@@ -35,12 +34,12 @@ impl Cluster<'_> {
         self.end_sealing_together().await;
         let node = self.node.to_arc();
         let recovered = beside(move || {
-            Consensus::adopt_ordered(&node.ledger).map_err(errors::ledger)?;
-            Consensus::clear(&node.ledger).map_err(errors::ledger)?;
+            Consensus::adopt_ordered(&node.ledger)?;
+            Consensus::clear(&node.ledger)?;
             let time_us = api::now_us();
             Cluster::of(&node).end_set_back()?;
-            node.ledger.restate().map_err(errors::ledger)?;
-            let block = node.ledger.recover(time_us).map_err(errors::ledger)?;
+            node.ledger.restate()?;
+            let block = node.ledger.recover(time_us)?;
             Cluster::of(&node).forget_place()?;
             node.sealer.announce(&node);
             Ok(block.header.height)

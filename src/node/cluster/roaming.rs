@@ -5,7 +5,6 @@ use super::membership::no_node;
 use crate::api;
 use crate::clock::DAY;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::problem::Problem;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -88,7 +87,7 @@ impl Cluster<'_> {
     /// State a mark, unless that is its last value already.
     pub(super) fn state_presence(&self, wallet: &PublicKey, name: &Label, presence: Presence) -> Result<()> {
         let key = roaming_key(wallet);
-        if Presence::of(self.node.ledger.pending_value(&key).map_err(errors::ledger)?.is_some()) == presence {
+        if Presence::of(self.node.ledger.pending_value(&key)?.is_some()) == presence {
             return Ok(());
         }
         let value = (presence == Presence::Roaming).then_some(name.as_str().as_bytes());

@@ -11,7 +11,6 @@ use super::{Cluster, beside};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::copies::{Copies, sink};
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::peer::{Progress, Ways, root_marker};
 use crate::root::rows::SET_BACK as ROW;
@@ -73,7 +72,7 @@ impl Cluster<'_> {
         }
 
         // Nobody else can agree on anything. If all others have no later block, nothing was forgotten.
-        let has_only_vote = Consensus::has_only_vote(number, &self.node.ledger).map_err(errors::ledger)?;
+        let has_only_vote = Consensus::has_only_vote(number, &self.node.ledger)?;
         if has_only_vote && reached == others.len() && self.node.ledger.tip().header.height == height {
             return returning.await;
         }
@@ -128,7 +127,7 @@ impl Cluster<'_> {
         }
 
         let positions: Vec<Position> = all.iter().map(|node| node.position).collect();
-        Position::restart_log(number, &self.node.ledger, &positions).map_err(errors::ledger)?;
+        Position::restart_log(number, &self.node.ledger, &positions)?;
         Ok(true)
     }
 
@@ -138,7 +137,7 @@ impl Cluster<'_> {
         if !lacks_majority(all) || !Position::has_candidate(&positions) {
             return Ok(false);
         }
-        let longest = LongestLog::prepare(number, &self.node.ledger, &positions).map_err(errors::ledger)?;
+        let longest = LongestLog::prepare(number, &self.node.ledger, &positions)?;
         self.links().set_returning(Some(longest));
         tracing::info!("all machines have the same blocks, so this one votes again");
         Ok(true)
@@ -172,7 +171,7 @@ impl Cluster<'_> {
     }
 
     fn set_back_as(&self) -> Result<Option<(u64, u64)>> {
-        let row = self.node.ledger.local(ROW).map_err(errors::ledger)?;
+        let row = self.node.ledger.local(ROW)?;
         let numbers = row.as_deref().and_then(|row| Some((row.first_chunk()?, row.last_chunk()?)));
         Ok(numbers.map(|(number, height)| (u64::from_be_bytes(*number), u64::from_be_bytes(*height))))
     }
@@ -187,7 +186,7 @@ impl Cluster<'_> {
             tracing::error!(height, "{TROUBLE}");
             let row = [self.own_number().unwrap_or_default().to_be_bytes(), height.to_be_bytes()].concat();
             let written = self.node.ledger.write_local(&[(ROW.to_vec(), Some(row))]);
-            written.and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)?;
+            written.and_then(|()| self.node.ledger.sync())?;
         }
         self.links().set_back(true);
         Ok(true)
@@ -197,7 +196,7 @@ impl Cluster<'_> {
     pub(super) fn end_set_back(&self) -> Result<()> {
         let Some((_, height)) = self.set_back_as()? else { return Ok(()) };
         let mut behind = Vec::new();
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger.buckets()? {
             let is_here = Copies::of(self.node).has_files_of(&bucket);
             let is_old =
                 !is_here || Copies::of(self.node).last_change_in(&bucket.id)?.is_some_and(|last| last.block > height);
@@ -212,9 +211,9 @@ impl Cluster<'_> {
         let pending = self.node.ledger.pending_changes(u64::MAX);
         if pending.iter().any(|(bucket, _)| behind.contains(bucket)) {
             pending.iter().try_for_each(|(bucket, _)| self.mark_behind(bucket))?;
-            self.node.ledger.truncate_pending(0, &[]).map_err(errors::ledger)?;
+            self.node.ledger.truncate_pending(0, &[])?;
         }
-        self.node.ledger.restate().map_err(errors::ledger)?;
+        self.node.ledger.restate()?;
         root_marker::renew(&self.node.root, &self.node.ledger)?;
         self.forget_set_back()?;
         tracing::info!("this machine was set back, and takes part again");
@@ -227,17 +226,17 @@ impl Cluster<'_> {
         let versions = Versions::of(self.node);
         let copies = Copies::of(self.node);
         for id in versions.all() {
-            let Some(bucket) = self.node.ledger.bucket(&id).map_err(errors::ledger)? else { continue };
+            let Some(bucket) = self.node.ledger.bucket(&id)? else { continue };
             versions.repeat_erasures(&id)?;
 
             if bucket.record.owner != *self.node.wallet.public()
                 && copies.was_home(&id)?
                 && !copies.is_behind(&id)?
-                && let Some(block) = self.node.ledger.block(height).map_err(errors::ledger)?
+                && let Some(block) = self.node.ledger.block(height)?
             {
                 // Its files are those of the backup, and not those of the later handover.
                 let row = crate::root::rows::Base::Home(block.header.log_size).row(&id);
-                self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+                self.node.ledger.write_local(&[row])?;
             }
             if bucket.record.owner != *self.node.wallet.public() || !copies.has_files_of(&bucket) {
                 continue;
@@ -249,10 +248,10 @@ impl Cluster<'_> {
 
     /// Treat a bucket of this node as a copy, until its files are as the chain says.
     fn mark_behind(&self, id: &BucketId) -> Result<()> {
-        let Some(bucket) = self.node.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(()) };
+        let Some(bucket) = self.node.ledger.bucket(id)? else { return Ok(()) };
         let name = BucketName::new(bucket.record.name.as_str())?;
         let rows = [(sink::behind_row(id), Some(Vec::new())), crate::root::rows::Base::SetBack.row(id)];
-        self.node.switch_role(&name, &|| self.node.ledger.write_local(&rows).map_err(errors::ledger))
+        self.node.switch_role(&name, &|| self.node.ledger.write_local(&rows).map_err(Error::from))
     }
 
     /// Forget what only a node needs that seals with others. A copy of its root folder does no harm then.
@@ -265,11 +264,7 @@ impl Cluster<'_> {
 
     /// Forget that this machine was set back.
     fn forget_set_back(&self) -> Result<()> {
-        self.node
-            .ledger
-            .write_local(&[(ROW.to_vec(), None)])
-            .and_then(|()| self.node.ledger.sync())
-            .map_err(errors::ledger)?;
+        self.node.ledger.write_local(&[(ROW.to_vec(), None)]).and_then(|()| self.node.ledger.sync())?;
         self.links().set_back(false);
         self.links().set_returning(None);
         Ok(())
@@ -289,7 +284,7 @@ impl Cluster<'_> {
             }
             let node = self.node.to_arc();
             let adopted = beside(move || {
-                if let Adopted::Written(changes) = node.ledger.adopt_all(&blocks).map_err(errors::ledger)? {
+                if let Adopted::Written(changes) = node.ledger.adopt_all(&blocks)? {
                     node.sealer.sealed(&node, &changes);
                 }
                 Ok(node.ledger.tip().header.height)

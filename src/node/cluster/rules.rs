@@ -3,8 +3,8 @@
 use super::Cluster;
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result, listed};
+use crate::node::Node;
 use crate::node::stake::Requests;
-use crate::node::{Node, errors};
 use crate::peer::{Asking, expect_supported};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, only_if};
@@ -72,7 +72,7 @@ impl Cluster<'_> {
 
     /// Refuse a joining machine that cannot read the log. A chain without nodes has undeletions without stating their rules.
     pub(super) fn expect_readable_for(&self, asking: &Asking) -> Result<()> {
-        if asking.rules < UNDELETE_RULES && self.node.ledger.has_undeletions().map_err(errors::ledger)? {
+        if asking.rules < UNDELETE_RULES && self.node.ledger.has_undeletions()? {
             let text = "the ledger has an undeleted bucket, which the joining machine cannot read";
             return Err(Error::new(Kind::Refused, text).hint("update wizefs on the joining machine"));
         }

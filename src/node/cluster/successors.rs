@@ -2,8 +2,8 @@
 
 use super::tending::Heard;
 use super::{Cluster, beside};
-use crate::error::Result;
-use crate::node::{Node, errors};
+use crate::error::{Error, Result};
+use crate::node::Node;
 use crate::peer::Successor;
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,12 +64,12 @@ async fn adopt(node: &Arc<Node>, blocks: Vec<FinalBlock>) -> Result<bool> {
         return Ok(false);
     }
     let ledger = Arc::clone(&node.ledger);
-    beside(move || ledger.check_ahead(&first).map_err(errors::ledger)).await?;
+    beside(move || ledger.check_ahead(&first).map_err(Error::from)).await?;
 
     Cluster::of(node).end_sealing_together().await;
     let node = Arc::clone(node);
     beside(move || {
-        let Adopted::Written(changes) = node.ledger.adopt_final(&blocks).map_err(errors::ledger)? else {
+        let Adopted::Written(changes) = node.ledger.adopt_final(&blocks)? else {
             return Ok(false);
         };
         Heard(Arc::downgrade(&node)).adopted(&changes);

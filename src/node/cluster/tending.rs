@@ -3,9 +3,9 @@
 use super::Cluster;
 use super::voting::seat;
 use crate::error::{Kind, Result};
+use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::node::copies::Readers;
-use crate::node::{Node, errors};
 use crate::peer::Ways;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
@@ -143,7 +143,7 @@ async fn take_part(node: &Arc<Node>) -> Result<()> {
     let ways = Arc::new(Ways(Arc::clone(&node.cluster.links)));
     let heard = Arc::new(Heard(Arc::downgrade(node)));
     let cluster = Consensus::start(number, Arc::clone(&node.ledger), ways, heard, Timing::default()).await;
-    let cluster = cluster.map_err(errors::ledger)?;
+    let cluster = cluster?;
     *node.cluster.consensus.write() = Some(cluster);
     tracing::info!(number, "sealing together with the other nodes");
     Ok(())

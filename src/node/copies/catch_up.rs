@@ -6,7 +6,6 @@ use super::{Copies, mirror, sink};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::{Cluster, PATIENCE};
-use crate::node::errors;
 use crate::node::snapshots::Snapshots;
 use crate::node::versions::Versions;
 use crate::notary::bucket_key;
@@ -46,12 +45,12 @@ impl Copies<'_> {
     fn was_set_back(&self, bucket: &BucketId) -> Result<bool> {
         // A node that is alone cannot have been set back without losing its history, too.
         let has_nodes = self.node.ledger.nodes().is_some();
-        Ok(has_nodes && self.node.ledger.local(&sink::behind_row(bucket)).map_err(errors::ledger)?.is_some())
+        Ok(has_nodes && self.node.ledger.local(&sink::behind_row(bucket))?.is_some())
     }
 
     /// Whether this node numbers the changes of a bucket, or did so until another node became its home.
     pub(in crate::node) fn was_home(&self, bucket: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&bucket_key(bucket, b'#', &[])).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&bucket_key(bucket, b'#', &[]))?.is_some())
     }
 
     /// Wait until a bucket can be changed, if this node is its home. If that takes too long, the change itself is refused.
@@ -60,7 +59,7 @@ impl Copies<'_> {
             return Ok(());
         }
         let is_ready = || {
-            let bucket = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+            let bucket = self.node.ledger.bucket_named(name.as_str())?;
             let Some(own) = bucket.filter(|bucket| bucket.record.owner == *self.node.wallet.public()) else {
                 return Ok(true);
             };
@@ -142,12 +141,12 @@ impl Copies<'_> {
         mirror::clean_up(&self.node.ledger, bucket, &folder)?;
         self.state.problems.lock().remove(bucket);
         let last = self.last_number(bucket)?;
-        let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, |_| true).map_err(errors::ledger)?;
+        let to_do = sink::all_to_do(&self.node.ledger, bucket, usize::MAX, |_| true)?;
         let mut rows = vec![(bucket_key(bucket, b'#', &[]), Some(last.to_be_bytes().to_vec()))];
         rows.extend(to_do.iter().map(|(path, _)| sink::done(bucket, path)));
         rows.extend(sink::rows_of_copy(bucket));
         rows.push((Base::key(bucket), None));
-        self.node.ledger.write_local(&rows).and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&rows).and_then(|()| self.node.ledger.sync())?)
     }
 
     /// The number of the last final change in a bucket, or 0. If that change is erased, only a snapshot has it.
@@ -167,6 +166,6 @@ impl Copies<'_> {
                 });
                 if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             });
-        visited.map_err(errors::ledger).map(|()| last)
+        visited.map_err(Error::from).map(|()| last)
     }
 }

@@ -144,7 +144,7 @@ impl Copies<'_> {
         let mut statements = vec![Statement::Hand { bucket: bucket.id, owner: new.wallet }];
         if bucket.record.owner == *self.node.wallet.public() {
             if self.node.is_served(name) {
-                self.node.stored_bucket(name)?.fs()?.sync().map_err(crate::node::errors::fs)?;
+                self.node.stored_bucket(name)?.fs()?.sync()?;
             } else {
                 self.node.close_bucket(name)?;
             }

@@ -6,7 +6,6 @@ use crate::error::Result;
 use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::buckets::removal::Fate;
-use crate::node::errors;
 use crate::node::files::replaced::Replaced;
 use crate::node::versions::Holds;
 use crate::node::versions::Versions;
@@ -28,7 +27,7 @@ impl Copies<'_> {
         let mut is_done = true;
         for name in &inventory.1 {
             let Ok(id) = self.node.conf(name).and_then(|conf| bucket_id(&conf)) else { continue };
-            let known = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
+            let known = self.node.ledger.bucket(&id)?;
             match known {
                 None if self.base(&id)? == Some(Base::Abandoned) => self.set_bucket_aside(name, &id)?,
                 Some(bucket) if self.must_go(&bucket)? => {

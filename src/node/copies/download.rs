@@ -3,7 +3,6 @@
 use super::Copies;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::peer::copying::{GROUP_BYTES, Outline, Source};
 use crate::peer::{Arriving, Holder, Wanted};
 use crate::terminal::size;
@@ -55,7 +54,7 @@ impl<'a> Room<'a> {
     }
 
     fn check(&self, all_bytes: u64, own_bytes: u64) -> Result<()> {
-        let disk = rustix::fs::statvfs(self.folder).map_err(|errno| errors::fs(errno.into()))?;
+        let disk = rustix::fs::statvfs(self.folder).map_err(FsError::from)?;
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
         let disk_bytes = disk.f_blocks.saturating_mul(disk.f_frsize);
         // The usual margin would be all of a very small disk.
@@ -83,7 +82,7 @@ pub(super) struct Download<'a> {
 }
 
 fn failed(error: io::Error) -> Error {
-    errors::fs(error.into())
+    Error::from(FsError::from(error))
 }
 
 impl<'a> Download<'a> {
@@ -249,7 +248,7 @@ fn intersection(ones: &[Range<u64>], others: &[Range<u64>]) -> Vec<Range<u64>> {
 
 /// Explains why a file was not stored: the disk is full, or the other nodes did not send it.
 pub(super) fn unless_full(error: FsError, arriving: &Arriving<'_>) -> Error {
-    let error = errors::fs(error);
+    let error = Error::from(error);
     if error.kind == Kind::NoSpace { error } else { arriving.why() }
 }
 

@@ -2,7 +2,6 @@
 
 use super::Copies;
 use crate::error::Result;
-use crate::node::errors;
 use wizefs_ledger::BucketId;
 
 /// It does not begin with the id, because those rows go with the copy.
@@ -12,7 +11,7 @@ fn key(id: &BucketId) -> Vec<u8> {
 
 impl Copies<'_> {
     pub(super) fn is_dropped(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&key(id)).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&key(id))?.is_some())
     }
 
     /// The mark ends when a person asks for the copy again, or when the chain no longer wants it.
@@ -20,6 +19,6 @@ impl Copies<'_> {
         if self.is_dropped(id)? == is_dropped {
             return Ok(());
         }
-        self.node.ledger.write_local(&[(key(id), is_dropped.then(Vec::new))]).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&[(key(id), is_dropped.then(Vec::new))])?)
     }
 }

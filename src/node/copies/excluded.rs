@@ -3,7 +3,6 @@
 use super::Copies;
 use super::sink::{self, ToDo};
 use crate::error::Result;
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::notary::bucket_key;
 use wizefs_ledger::{BucketId, Row};
@@ -16,12 +15,12 @@ impl Copies<'_> {
     pub(super) fn unseen_round(&self, id: &BucketId) -> Result<Option<Row>> {
         let round = Exclusions::read(&self.node.ledger, id, || Ok(None))?.round();
         let (key, value) = (bucket_key(id, ROUND, &[]), Some(round.to_be_bytes().to_vec()));
-        let is_seen = round == 0 || self.node.ledger.local(&key).map_err(errors::ledger)? == value;
+        let is_seen = round == 0 || self.node.ledger.local(&key)? == value;
         Ok((!is_seen).then_some((key, value)))
     }
 
     pub(super) fn follow_exclusions(&self, id: &BucketId) -> Result<()> {
         let Some(round) = self.unseen_round(id)? else { return Ok(()) };
-        self.node.ledger.write_local(&[sink::to_do(id, &[], ToDo::Deep), round]).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&[sink::to_do(id, &[], ToDo::Deep), round])?)
     }
 }

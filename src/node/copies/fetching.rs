@@ -9,7 +9,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::Node;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::peer::copying::{Holding, Item};
 use crate::problem::Problem;
@@ -138,7 +137,7 @@ impl Copies<'_> {
 
     /// Fetch from the other machines, in the background, what this one has lost together with its store.
     pub(crate) fn fetch_lost_versions(&self) -> Result<()> {
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger.buckets()? {
             if self.can_fetch(&bucket.id) {
                 self.fetches_versions(&bucket.id, true);
             }

@@ -9,7 +9,6 @@ use super::mirror::bucket_path;
 use super::rollback::named;
 use crate::error::Result;
 use crate::name::BucketName;
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::node::health::incidents;
 use crate::node::past::top_folder;
@@ -55,7 +54,7 @@ impl Copies<'_> {
 
         let open = self.node.stored_bucket(name)?;
         let fs = open.fs()?;
-        let files = Restoring::of(&fs.stored()).map_err(errors::fs)?;
+        let files = Restoring::of(&fs.stored())?;
         let top = top_folder(&bucket.id, bucket.record.mode);
         let owner = rights.of(self.node, &TreePath::root(), &top, None)?.metadata;
         let former_user = (own_user().0 != 0 && owner.uid != own_user().0).then_some((owner.uid, owner.gid));
@@ -74,7 +73,7 @@ impl Copies<'_> {
         let mut left = vec![(TreePath::root(), top)];
         while let Some((path, entry)) = left.pop() {
             if entry.is_directory() {
-                let children = self.node.ledger.list(&bucket.id, &path).map_err(errors::ledger)?.unwrap_or_default();
+                let children = self.node.ledger.list(&bucket.id, &path)?.unwrap_or_default();
                 let children = children.into_iter().filter_map(|(name, entry)| Some((path.join(&name)?, entry)));
                 left.extend(exclusions.included(self.node, children.collect())?);
                 walk.make_specials(&path, &entry)?;
@@ -83,7 +82,7 @@ impl Copies<'_> {
         }
 
         let Walk { new_modes, inexact, .. } = walk;
-        fs.sync().and_then(|_| fs.persist()).map_err(errors::fs)?;
+        fs.sync().and_then(|_| fs.persist())?;
         drop(fs);
         if !new_modes.is_empty() && self.can_state(bucket, is_takeover) {
             self.restate(name, bucket, new_modes)?;
@@ -155,7 +154,7 @@ impl Walk<'_> {
             }
         };
 
-        let recorded = self.files.recorded_metadata(&at).map_err(errors::fs)?;
+        let recorded = self.files.recorded_metadata(&at)?;
         let known = (self.is_takeover || path.is_root()).then_some(&recorded);
         let mut rights = self.rights.of(self.copies.node, path, entry, known)?.without_revoked();
         if path.is_root() && !rights.is_listed && self.may_have_had_private_top()? {
@@ -175,7 +174,7 @@ impl Walk<'_> {
         if is_of_former_user {
             // A rescue has replaced that user. After a takeover, the bucket may go back.
             let recorded = if self.is_takeover { &signed } else { &rights.metadata };
-            self.files.stand_in_for(&at, recorded).map_err(errors::fs)?;
+            self.files.stand_in_for(&at, recorded)?;
         }
         self.settle_mode(path, entry)
     }
@@ -183,12 +182,12 @@ impl Walk<'_> {
     /// Make the log agree with the mode that an entry has got. Under stake, this machine has only distrusted the recorded one.
     fn settle_mode(&mut self, path: &TreePath, entry: &Entry) -> Result<()> {
         let at = bucket_path(path)?;
-        let mode = self.files.recorded_metadata(&at).map_err(errors::fs)?.mode;
+        let mode = self.files.recorded_metadata(&at)?.mode;
         match entry.mode().filter(|_| !path.is_root() && !self.copies.has_mode(&self.bucket.id, entry, mode)) {
             Some(recorded) if self.copies.node.ledger.has_strangers() && self.is_takeover => {
-                let mut stated = self.files.metadata(&at).map_err(errors::fs)?;
+                let mut stated = self.files.metadata(&at)?;
                 stated.mode = without_set_id(recorded);
-                self.files.stand_in_for(&at, &stated).map_err(errors::fs)?;
+                self.files.stand_in_for(&at, &stated)?;
             }
             Some(_) => self.new_modes.push(self.copies.change_to(path, entry, mode)),
             None => {}

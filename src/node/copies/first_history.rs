@@ -4,7 +4,6 @@ use super::Copies;
 use super::sink::history_row;
 use crate::error::Result;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::node::versions::Versions;
 use std::collections::{BTreeMap, BTreeSet};
 use wizefs_ledger::{BucketId, NodeRecord};
@@ -47,12 +46,12 @@ impl Copies<'_> {
             return Ok(());
         }
 
-        self.node.ledger.write_local(&[(history_row(id), None)]).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&[(history_row(id), None)])?;
         self.state.first_histories.lock().remove(id);
         Ok(())
     }
 
     fn awaits_history(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&history_row(id)).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&history_row(id))?.is_some())
     }
 }

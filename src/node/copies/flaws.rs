@@ -4,7 +4,6 @@ use super::Copies;
 use crate::error::{Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::identity::Backing;
-use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::notary::bucket_key;
 use wizefs_fs::BucketPath;
@@ -34,12 +33,12 @@ impl Copies<'_> {
     }
 
     pub(in crate::node) fn is_unchecked(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&bucket_key(id, UNCHECKED, &[])).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&bucket_key(id, UNCHECKED, &[]))?.is_some())
     }
 
     /// Note that a bucket of this node may lack files that the chain has.
     pub(super) fn note_unchecked(&self, id: &BucketId) -> Result<()> {
-        self.node.ledger.write_local(&[(bucket_key(id, UNCHECKED, &[]), Some(Vec::new()))]).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&[(bucket_key(id, UNCHECKED, &[]), Some(Vec::new()))])?)
     }
 
     /// Note that a whole bucket was compared with the chain, so that its findings name all that it lacks.
@@ -47,7 +46,7 @@ impl Copies<'_> {
         if !self.is_unchecked(id)? {
             return Ok(());
         }
-        self.node.ledger.write_local(&[(bucket_key(id, UNCHECKED, &[]), None)]).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&[(bucket_key(id, UNCHECKED, &[]), None)])?)
     }
 
     /// Say why a copy does not get a path that it awaits. `None` if that only takes time.

@@ -4,7 +4,6 @@ use super::Copies;
 use crate::error::{Error, Kind, Result, listed};
 use crate::name::{BucketKind, BucketName};
 use crate::node::copies::sink::{self, ToDo};
-use crate::node::errors;
 use crate::notary::bucket_key;
 use crate::registry::BucketConf;
 use crate::root::rows::Base;
@@ -25,7 +24,7 @@ impl Copies<'_> {
     pub(super) fn leave_home(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
         self.end_changes(name, bucket)?;
         if bucket.record.owner != *self.node.wallet.public() {
-            self.node.ledger.write_local(&[(sink::behind_row(&bucket.id), None)]).map_err(errors::ledger)?;
+            self.node.ledger.write_local(&[(sink::behind_row(&bucket.id), None)])?;
         }
         let open = self.node.stored_bucket(name)?;
         let used = open.fs()?;
@@ -42,7 +41,7 @@ impl Copies<'_> {
         self.node.leave_key(name)?;
         let mut rows = self.rows_after_leaving(&bucket.id);
         rows.extend(differing.iter().map(|path| sink::to_do(&bucket.id, path.as_bytes(), ToDo::Read)));
-        self.node.ledger.write_local(&rows).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&rows)?)
     }
 
     /// The rows that make a former home a copy. The last change number goes, because the new home numbers the changes.
@@ -60,16 +59,15 @@ impl Copies<'_> {
     pub(super) fn end_changes(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
         // With this row, the bucket also catches up if it is handed back meanwhile.
         let (ledger, row) = (&self.node.ledger, sink::behind_row(&bucket.id));
-        if ledger.local(&row).map_err(errors::ledger)?.is_none() {
-            self.node.switch_role(name, &|| {
-                ledger.write_local(&[(row.clone(), Some(Vec::new()))]).map_err(errors::ledger)
-            })?;
+        if ledger.local(&row)?.is_none() {
+            self.node
+                .switch_role(name, &|| ledger.write_local(&[(row.clone(), Some(Vec::new()))]).map_err(Error::from))?;
         }
         self.node.wait_for_requests(name)?;
-        let mut written = self.node.stored_bucket(name)?.fs()?.written().map_err(errors::fs)?;
+        let mut written = self.node.stored_bucket(name)?.fs()?.written()?;
         if written.is_empty() {
             // A program may have outlived a killed node.
-            written = self.node.stored_bucket(name)?.fs()?.stored().record().map_err(errors::fs)?.open_writers;
+            written = self.node.stored_bucket(name)?.fs()?.stored().record()?.open_writers;
         }
         if !written.is_empty() {
             written.sort();
@@ -113,7 +111,7 @@ impl Copies<'_> {
                 }
             }
         });
-        visited.map_err(errors::ledger).and(unpacked)
+        visited.map_err(Error::from).and(unpacked)
     }
 
     /// Continue a bucket that was an archive as a folder. An adopted archive stays where it is.
@@ -131,8 +129,8 @@ impl Copies<'_> {
         registry.put_bucket(&BucketConf { id: id.to_string(), site: old.site, role: old.role, ..conf })?;
         drop(registry);
         // The notes are about the files of the archive.
-        self.node.ledger.clear_local(&bucket_key(id, b'r', &[])).map_err(errors::ledger)?;
-        self.node.ledger.write_local(&self.rows_after_leaving(id)).map_err(errors::ledger)?;
+        self.node.ledger.clear_local(&bucket_key(id, b'r', &[]))?;
+        self.node.ledger.write_local(&self.rows_after_leaving(id))?;
         if !old.adopted
             && let Err(error) = std::fs::remove_file(&old.originpath)
         {

@@ -3,9 +3,8 @@
 
 use super::Copies;
 use super::rollback::{is_key_file, named};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::name::BucketName;
-use crate::node::errors;
 use crate::node::snapshots::Snapshots;
 use crate::node::versions::Versions;
 use crate::root::rows;
@@ -37,14 +36,14 @@ impl Copies<'_> {
             self.restate(name, bucket, changes)?;
             position.snapshot().map_or(Ok(()), |snapshot| self.repeat(bucket, snapshot))?;
         }
-        ledger.clear_local(&rows::given_up(&bucket.id)).map_err(errors::ledger)?;
+        ledger.clear_local(&rows::given_up(&bucket.id))?;
         Ok(has_changes)
     }
 
     /// Name the entries that are about to get their former permissions back.
     pub(super) fn report_given_up_rights(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
         let (ledger, prefix) = (&self.node.ledger, rows::given_up_rights(&bucket.id));
-        let found = crate::offsite::notes::scan(ledger, &prefix).map_err(errors::ledger)?;
+        let found = crate::offsite::notes::scan(ledger, &prefix)?;
         let shown = |(key, _): &(Vec<u8>, Vec<u8>)| {
             format!("{name}/{}", String::from_utf8_lossy(key.strip_prefix(&prefix[..]).unwrap_or(key)))
         };
@@ -56,12 +55,12 @@ impl Copies<'_> {
         let warning =
             format!("the recovery has undone moves, or changes of owners or permissions: {}", named(bucket, &paths));
         self.report_recovery(name, &warning)?;
-        ledger.clear_local(&prefix).map_err(errors::ledger)
+        Ok(ledger.clear_local(&prefix)?)
     }
 
     /// The change that undoes a put at a path. `None` if the put would displace a folder, or a file above it.
     fn undo_of_put(&self, bucket: &Bucket, path: &TreePath) -> Result<Option<(Cause, FileOp)>> {
-        let entry_at = |path: &TreePath| self.node.ledger.entry(&bucket.id, path).map_err(errors::ledger);
+        let entry_at = |path: &TreePath| self.node.ledger.entry(&bucket.id, path).map_err(Error::from);
         if let Some(entry) = entry_at(path)? {
             return Ok(entry.leaf().map(|leaf| self.change_to(path, &entry, leaf.mode)));
         }

@@ -4,9 +4,9 @@ use super::Copies;
 use crate::api::{CopyState, Status};
 use crate::clock::MINUTE;
 use crate::error::{Kind, Result};
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::cluster::roaming::{Presence, if_it_sleeps};
-use crate::node::{Node, errors};
 use crate::offsite;
 use crate::problem::Action;
 use crate::problem::{Code, Problem};
@@ -65,7 +65,7 @@ impl Copies<'_> {
             ));
         }
 
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger.buckets()? {
             let name = bucket.record.name.as_str();
             if let Some(why) = self.failure_of(&bucket.id) {
                 let problem = incomplete(name, format!("the copy of {name} on this machine is out of date: {why}"));
@@ -117,7 +117,7 @@ impl Copies<'_> {
         let is_only_place = !Cluster::of(self.node).has_others() && !offsite::settings::is_set(&self.node.root);
         let mut found = Vec::new();
 
-        for bucket in ledger.buckets().map_err(errors::ledger)? {
+        for bucket in ledger.buckets()? {
             let name = bucket.record.name.as_str();
             if nodes.of(&bucket.record.owner).is_none() && self.is_copy(&bucket.id)? {
                 let message = format!("nobody can change {name}, because its home has left the cluster");
@@ -138,7 +138,7 @@ impl Copies<'_> {
     fn is_inherited(&self, id: &BucketId) -> Result<bool> {
         let creation = self.node.logged(id)?.and_then(|logged| logged.transaction);
         let Some(author) = creation.as_ref().and_then(|creation| creation.author()) else { return Ok(false) };
-        Ok(self.node.ledger.first_key(author).map_err(errors::ledger)? != *self.node.wallet.public())
+        Ok(self.node.ledger.first_key(author)? != *self.node.wallet.public())
     }
 
     /// Why the last update of a copy here has failed. A file that has changed again does not count.

@@ -8,7 +8,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Readers;
-use crate::node::errors;
 use crate::peer::copying::{Lack, Lacking};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -25,7 +24,7 @@ impl Copies<'_> {
     pub(super) fn chosen(&self, nodes: &Nodes, bucket: &Bucket) -> Result<Vec<u64>> {
         let others = nodes.list.iter().filter(|node| node.role == Role::Miner && node.wallet != bucket.record.owner);
         let mut others: Vec<u64> = others.map(|node| node.number).collect();
-        let roaming = self.node.ledger.roaming().map_err(errors::ledger)?;
+        let roaming = self.node.ledger.roaming()?;
         // The order differs between buckets, but is the same on all nodes.
         others.sort_by_key(|number| (roaming.contains(number), Hash::of(&[&bucket.id.0, &number.to_be_bytes()])));
         others.truncate(usize::from(self.stated_copies(bucket)?.saturating_sub(1)));
@@ -33,7 +32,7 @@ impl Copies<'_> {
     }
 
     fn stated_copies(&self, bucket: &Bucket) -> Result<u8> {
-        Ok(self.node.ledger.copies(&bucket.id).map_err(errors::ledger)?.unwrap_or(COPIES))
+        Ok(self.node.ledger.copies(&bucket.id)?.unwrap_or(COPIES))
     }
 
     pub(super) fn is_private(&self, bucket: &Bucket) -> Result<bool> {
@@ -79,7 +78,7 @@ impl Copies<'_> {
 
     /// Get the bucket that has this name on the chain.
     pub(crate) fn known(&self, name: &BucketName) -> Result<Bucket> {
-        let known = self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)?;
+        let known = self.node.ledger.bucket_named(name.as_str())?;
         known.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")))
     }
 
@@ -134,8 +133,8 @@ impl Copies<'_> {
         let is_missing = |path: &TreePath| {
             let open = self.node.stored_bucket(&BucketName::new(bucket.record.name.as_str())?)?;
             let (fs, at) = (open.fs()?.stored(), bucket_path(path)?);
-            let is_gone = fs.inspect(&at).map_err(errors::fs)?.is_none() && !fs.is_undelivered(&at);
-            Ok::<_, Error>(is_gone && self.node.ledger.entry(&bucket.id, path).map_err(errors::ledger)?.is_some())
+            let is_gone = fs.inspect(&at)?.is_none() && !fs.is_undelivered(&at);
+            Ok::<_, Error>(is_gone && self.node.ledger.entry(&bucket.id, path)?.is_some())
         };
         let paths: BTreeSet<_> = paths.filter(|_| bucket.record.owner == *self.node.wallet.public()).collect();
         let lack = |path: &TreePath| Lack { path: path.clone(), problem: Some("it is missing there".to_owned()) };
@@ -171,7 +170,7 @@ impl Copies<'_> {
     pub(in crate::node) fn state_copies(&self, bucket: BucketId, copies: u8) -> Result<()> {
         let time_us = api::now_us();
         let statement = Statement::Copies { bucket, copies };
-        self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop).map_err(errors::ledger)
+        Ok(self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop)?)
     }
 
     /// Wait until this number of machines have all files that are now in a bucket, or in all buckets of this node. Returns what
@@ -183,7 +182,7 @@ impl Copies<'_> {
         let buckets = match name {
             Some(name) => vec![self.known(name)?],
             None => {
-                let all = self.node.ledger.buckets().map_err(errors::ledger)?;
+                let all = self.node.ledger.buckets()?;
                 all.into_iter().filter(|bucket| bucket.record.owner == *self.node.wallet.public()).collect()
             }
         };

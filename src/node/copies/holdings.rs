@@ -5,9 +5,8 @@ use super::mirror::bucket_path;
 use super::rollback::is_key_file;
 use super::versions::is_away;
 use crate::api::VersionsMode;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::node::files::stored::StoredFiles;
 use crate::node::versions::{Holds, Versions};
@@ -142,7 +141,7 @@ impl Copies<'_> {
             }
             ControlFlow::Continue(())
         });
-        scanned.map_err(errors::ledger)?;
+        scanned?;
         Ok(items)
     }
 
@@ -201,7 +200,7 @@ impl Copies<'_> {
             }
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger).map(|()| items)
+        visited.map_err(Error::from).map(|()| items)
     }
 
     /// Whether this machine must not fetch a version, because it was erased here or on a home.

@@ -5,7 +5,6 @@ use super::versions::is_away;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::peer::copying::Source;
 use wizefs_ledger::{Bucket, BucketKind};
 
@@ -20,7 +19,7 @@ impl Copies<'_> {
         let cluster = Cluster::of(self.node);
         let Some((number, home)) = cluster.home_elsewhere(name)? else { return Ok(()) };
 
-        let is_only_there = !has_copy && self.node.ledger.copies(&bucket.id).map_err(errors::ledger)? == Some(1);
+        let is_only_there = !has_copy && self.node.ledger.copies(&bucket.id)? == Some(1);
         let source = Source { links: self.links(), node: number, bucket: &bucket.id };
         match cluster.runtime()?.block_on(source.metadata(&[])) {
             Err(error) if error.kind == Kind::Refused => Err(error.hint(format!("use it on {home}"))),

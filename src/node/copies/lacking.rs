@@ -6,7 +6,6 @@ use crate::api;
 use crate::error::{Error, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::peer::copying::{Lack, Lacking, Source};
 use crate::root::rows;
@@ -33,7 +32,7 @@ impl Copies<'_> {
         let progress = steps + meter::HASHED_BYTES.load(Ordering::Relaxed) / HASHED_STEP;
         let rounds = self.state.rounds.load(Ordering::Relaxed);
         let whole = Lack { path: TreePath::root(), problem: None };
-        let Some(bucket) = self.node.ledger.bucket(id).map_err(errors::ledger)? else {
+        let Some(bucket) = self.node.ledger.bucket(id)? else {
             // The block that creates the bucket has not arrived yet. An error would make this node look unreachable.
             return Ok(Lacking { rounds, progress, count: 1, paths: vec![whole], ..Lacking::default() });
         };
@@ -68,14 +67,14 @@ impl Copies<'_> {
 
     /// Whether a copy has the recorded content at a marked path.
     fn has_content(&self, id: &BucketId, lack: &Lack) -> Result<bool> {
-        let entry = self.node.ledger.entry(id, &lack.path).map_err(errors::ledger)?;
+        let entry = self.node.ledger.entry(id, &lack.path)?;
         let Some((_, blake3)) = entry.and_then(|entry| entry.leaf()?.content.file()) else {
             // When a folder is tried, what it lacks gets marks of its own.
             return Ok(lack.problem.is_some());
         };
         let open = self.node.stored_bucket(&self.bucket_by_id(id)?.0)?;
         let AnyBucket::Loopback(files) = open.fs()?.stored() else { return Ok(false) };
-        let known = files.known_content(&bucket_path(&lack.path)?).map_err(errors::fs)?;
+        let known = files.known_content(&bucket_path(&lack.path)?)?;
         Ok(known.is_some_and(|known| Some(known.blake3) == blake3))
     }
 
@@ -94,7 +93,7 @@ impl Copies<'_> {
         if self.is_copy(id)? {
             return Ok(Vec::new());
         }
-        fs.unsealed(most).map_err(errors::fs)?.iter().map(tree_path).collect()
+        fs.unsealed(most)?.iter().map(tree_path).collect()
     }
 
     /// Ask a node what it lacks.
@@ -133,7 +132,7 @@ impl Copies<'_> {
             last = logged.and_then(|logged| logged.index);
             if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        visited.map_err(errors::ledger).map(|()| last.map_or(0, |last| last + 1))
+        visited.map_err(Error::from).map(|()| last.map_or(0, |last| last + 1))
     }
 
     /// Another machine has all files of a bucket up to this position. Only the home remembers that.
@@ -150,7 +149,7 @@ impl Copies<'_> {
 
     /// Get the last position that [`Self::note_copied`] was given.
     pub(super) fn known_copied(&self, id: &BucketId) -> Result<u64> {
-        let row = self.node.ledger.local(&rows::copied(id)).map_err(errors::ledger)?;
+        let row = self.node.ledger.local(&rows::copied(id))?;
         Ok(row.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_be_bytes))
     }
 

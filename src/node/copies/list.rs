@@ -5,7 +5,6 @@ use crate::api::{self, BucketCopies, CopyLine, CopyState};
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::peer::CopyPositions;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,7 +20,7 @@ impl Copies<'_> {
     /// copy can have yet.
     pub(crate) fn own_copies(&self) -> Result<CopyPositions> {
         let mut copies = CopyPositions::new();
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger.buckets()? {
             if !self.has_files_of(&bucket) {
                 continue;
             }
@@ -41,7 +40,7 @@ impl Copies<'_> {
     /// The ledger cannot be read.
     pub(crate) fn copy_list(&self) -> Result<api::CopyList> {
         let Some(nodes) = self.node.ledger.nodes() else { return Ok(api::CopyList { v: api::V, buckets: Vec::new() }) };
-        let buckets = self.node.ledger.buckets().map_err(errors::ledger)?;
+        let buckets = self.node.ledger.buckets()?;
         let positions = buckets.iter().map(|bucket| self.end_of(&bucket.id)).collect::<Result<Vec<_>>>()?;
         let reported = self.ask_for_copies(&nodes)?;
         let line = |(bucket, position): (&Bucket, u64)| {

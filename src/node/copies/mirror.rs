@@ -22,7 +22,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
-use crate::node::{Node, Replaced, errors};
+use crate::node::{Node, Replaced};
 use crate::warning::{self, Warning};
 use index::Index;
 use moves::NewMoves;
@@ -104,7 +104,7 @@ impl<'a> Pass<'a> {
         while !node.is_stopping() {
             let paths =
                 sink::all_to_do(&node.ledger, id, PATHS, |path| !problems.contains_key(path) && is_wanted(path));
-            let paths = paths.map_err(errors::ledger)?;
+            let paths = paths?;
             if paths.is_empty() {
                 // An editor removes the old file of a document. If the new one never arrives, that is all that is left.
                 if self.folder.join(SPARE).exists() && (problems.is_empty() || self.is_home_there()) {
@@ -158,7 +158,7 @@ impl<'a> Pass<'a> {
 
 impl Mirror<'_> {
     fn entry(&self, path: &TreePath) -> Result<Option<Entry>> {
-        self.ledger.entry(&self.bucket.id, path).map_err(errors::ledger)
+        Ok(self.ledger.entry(&self.bucket.id, path)?)
     }
 
     fn room(&self) -> Room<'_> {
@@ -166,7 +166,7 @@ impl Mirror<'_> {
     }
 
     fn write(&self, path: &BucketPath, source: Source<'_>, metadata: &Metadata) -> Result<Applied> {
-        self.files.write(path, source, metadata, Replacing::Anything).map_err(errors::fs)
+        Ok(self.files.write(path, source, metadata, Replacing::Anything)?)
     }
 
     /// Write an entry that gets its metadata at the end of its batch.
@@ -184,10 +184,10 @@ impl Mirror<'_> {
 
     /// Bring the changes in the copy to the disk, and then write `rows`, which say that they are made.
     fn commit(&self, rows: &[wizefs_ledger::Row]) -> Result<()> {
-        let through = self.fs.sync().map_err(errors::fs)?.through;
-        self.fs.persist().map_err(errors::fs)?;
+        let through = self.fs.sync()?.through;
+        self.fs.persist()?;
         Versions::of(self.copies.node).persist(&self.bucket.id);
-        self.ledger.write_local(rows).map_err(errors::ledger)?;
+        self.ledger.write_local(rows)?;
         self.fs.retire(through);
         Ok(())
     }
@@ -200,7 +200,7 @@ impl Mirror<'_> {
 
     /// The names in the spare folder of the contents that marked paths need.
     fn needed(&self) -> Result<BTreeSet<String>> {
-        let mut paths = sink::all_to_do(self.ledger, &self.bucket.id, usize::MAX, |_| true).map_err(errors::ledger)?;
+        let mut paths = sink::all_to_do(self.ledger, &self.bucket.id, usize::MAX, |_| true)?;
         let (mut needed, mut moves) = (BTreeSet::new(), NewMoves::default());
         loop {
             while let Some((path, what)) = paths.pop() {

@@ -7,7 +7,6 @@ use super::Copies;
 use super::sink::{self, ToDo};
 use crate::api::VersionsMode;
 use crate::error::{Kind, Result};
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
 use crate::peer::Wanted;
@@ -50,7 +49,7 @@ impl Copies<'_> {
     fn marked_entries(&self, id: &BucketId) -> Result<Option<Vec<(TreePath, Entry)>>> {
         let ledger = &self.node.ledger;
         let Some(end) = self.marked_until(id)? else { return Ok(None) };
-        let marked = sink::all_to_do(ledger, id, MAX_PATHS, |_| true).map_err(errors::ledger)?;
+        let marked = sink::all_to_do(ledger, id, MAX_PATHS, |_| true)?;
         if marked.len() == MAX_PATHS || marked.iter().any(|(path, what)| path.is_root() || *what == ToDo::Read) {
             return Ok(None);
         }
@@ -58,13 +57,13 @@ impl Copies<'_> {
         let past = self.past_of(id)?;
         let mut entries: Vec<(TreePath, Entry)> = Vec::new();
         for (path, _) in marked {
-            let Some(entry) = past.entry(ledger, end, &path).map_err(errors::ledger)? else { continue };
+            let Some(entry) = past.entry(ledger, end, &path)? else { continue };
             if entry.is_directory() {
                 let walked = past.walk(ledger, end, &path, &mut |path, entry| {
                     entries.push((path.clone(), entry.clone()));
                     if entries.len() < MAX_PATHS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
                 });
-                walked.map_err(errors::ledger)?;
+                walked?;
             }
             entries.push((path, entry));
         }

@@ -3,7 +3,6 @@
 use super::Copies;
 use crate::error::Result;
 use crate::node::buckets::conf::bucket_id;
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::offsite::Slot;
 use crate::registry::BucketConf;
@@ -48,7 +47,7 @@ impl Copies<'_> {
             // A second file with a content is copied from the first.
             let room = match room_of.get(&blake3) {
                 Some(room) => *room,
-                None if versions.is_in_store(&id, (size, blake3)) => wanted.add(size, &blake3).map_err(errors::fs)?,
+                None if versions.is_in_store(&id, (size, blake3)) => wanted.add(size, &blake3)?,
                 // Only writing shows its holes.
                 None => 0,
             };

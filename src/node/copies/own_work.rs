@@ -3,10 +3,9 @@
 
 use super::Copies;
 use super::rollback::is_key_file;
-use crate::error::{Result, listed};
+use crate::error::{Error, Result, listed};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::replaced::Replaced;
@@ -59,16 +58,16 @@ fn hash_on_disk(fs: &AnyBucket, found: &Found) -> Result<[u8; 32]> {
         return Ok(blake3::hash(target).into());
     }
     if let AnyBucket::Loopback(files) = fs
-        && let Some(known) = files.known_content(&found.path).map_err(errors::fs)?
+        && let Some(known) = files.known_content(&found.path)?
     {
         return Ok(known.blake3);
     }
-    Ok(fs.check_content(&found.path, &[0; 32]).map_err(errors::fs)?.hashes.blake3)
+    Ok(fs.check_content(&found.path, &[0; 32])?.hashes.blake3)
 }
 
 impl Copies<'_> {
     pub(super) fn base(&self, id: &BucketId) -> Result<Option<Base>> {
-        let row = self.node.ledger.local(&Base::key(id)).map_err(errors::ledger)?;
+        let row = self.node.ledger.local(&Base::key(id))?;
         Ok(row.and_then(|row| borsh::from_slice(&row).ok()))
     }
 
@@ -97,7 +96,7 @@ impl Copies<'_> {
                 &replaced,
                 &format!("{} of {name} that only this machine had", count(own.len() as u64, "file")),
             )?;
-            fs.persist().map_err(errors::fs)?;
+            fs.persist()?;
             if bucket.record.closed && bucket.record.kind == BucketKind::Sealed {
                 // No other key file is left to read them with.
                 replaced.save(fs, &crate::name::bucket_path(KEY_FILE.as_bytes())?)?;
@@ -114,7 +113,7 @@ impl Copies<'_> {
         }
 
         // The changes that came too late are dealt with, so the next `sync` need not report them.
-        Notary::take_refusal(&self.node.ledger, Some(name.as_str())).map_err(errors::ledger)?;
+        Notary::take_refusal(&self.node.ledger, Some(name.as_str()))?;
         Ok(differences.into_iter().map(|difference| difference.path).collect())
     }
 
@@ -136,10 +135,10 @@ impl Copies<'_> {
         let trail = self.trail(bucket, &self.past_of(&bucket.id)?, &hashes)?;
         for Difference { found, blake3, .. } in differences {
             if trail.puts.get(&blake3).is_some_and(|(put, _)| tombstones.puts.contains(put)) {
-                files.remove(&found.path).map_err(errors::fs)?;
+                files.remove(&found.path)?;
             }
         }
-        fs.sync().map(drop).map_err(errors::fs)
+        Ok(fs.sync().map(drop)?)
     }
 
     /// Those contents of `own` that the newest tree has under another name, and that no other machine can send.
@@ -192,7 +191,7 @@ impl Copies<'_> {
         };
 
         let mut differences: Vec<Difference> = Vec::new();
-        let mut left: Vec<Found> = fs.list(&BucketPath::default()).map_err(errors::fs)?;
+        let mut left: Vec<Found> = fs.list(&BucketPath::default())?;
         let exclusions = Exclusions::of(self.node, &bucket.id)?;
         while let Some(found) = left.pop() {
             if exclusions.covers(found.path.as_bytes(), found.kind == FoundKind::Directory) {
@@ -201,16 +200,11 @@ impl Copies<'_> {
             if found.kind == FoundKind::Directory {
                 match fs.list(&found.path) {
                     Ok(below) => left.extend(below),
-                    Err(error) => skip(&found.path, errors::fs(error))?,
+                    Err(error) => skip(&found.path, Error::from(error))?,
                 }
             } else if found.kind == FoundKind::File || found.target.is_some() {
                 let path = tree_path(&found.path)?;
-                let newest = self
-                    .node
-                    .ledger
-                    .entry(&bucket.id, &path)
-                    .map_err(errors::ledger)?
-                    .filter(|_| !bucket.record.closed);
+                let newest = self.node.ledger.entry(&bucket.id, &path)?.filter(|_| !bucket.record.closed);
                 match hash_on_disk(fs, &found) {
                     Ok(blake3) if newest.is_some_and(|entry| has_hash(&entry, blake3)) => {}
                     Ok(blake3) => differences.push(Difference { found, path, blake3 }),
@@ -245,10 +239,7 @@ impl Copies<'_> {
         let mut doubtful: Vec<(&Difference, Item)> = Vec::new();
         for difference @ Difference { found, path, blake3 } in differences {
             let is_common = match common {
-                Some(end) => past
-                    .entry(&self.node.ledger, end, path)
-                    .map_err(errors::ledger)?
-                    .is_some_and(|entry| has_hash(&entry, *blake3)),
+                Some(end) => past.entry(&self.node.ledger, end, path)?.is_some_and(|entry| has_hash(&entry, *blake3)),
                 None => true,
             };
             let Some((put, index)) = trail.puts.get(blake3).copied().filter(|_| is_common) else {
@@ -313,7 +304,7 @@ impl Copies<'_> {
             }
             if taken.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
-        taken.map_err(errors::ledger).map(|()| trail)
+        taken.map_err(Error::from).map(|()| trail)
     }
 
     /// Those of these contents that no user has replaced. A takeover may have given them up because nobody had them any more.
@@ -325,12 +316,11 @@ impl Copies<'_> {
             }
             ControlFlow::Continue(())
         });
-        scanned.map_err(errors::ledger)?;
+        scanned?;
 
         let mut given_up: HashSet<[u8; 32]> = HashSet::new();
         for (blake3, index) in ends {
-            let end =
-                self.node.ledger.transaction_at(index).map_err(errors::ledger)?.and_then(|logged| logged.transaction);
+            let end = self.node.ledger.transaction_at(index)?.and_then(|logged| logged.transaction);
             if end.as_ref().and_then(Transaction::file).is_some_and(|file| {
                 !matches!(file.cause, Cause::Mount | Cause::Put) || matches!(file.op, FileOp::Accept(_))
             }) {

@@ -5,12 +5,12 @@
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::cluster::membership::no_node;
 use crate::node::cluster::roles::Roles;
 use crate::node::copies::Copies;
 use crate::node::stake::{newest_nodes, state};
-use crate::node::{Node, errors};
 use wizefs_ledger::stake::Action;
 use wizefs_ledger::{Body, Bucket, BucketId, NodeRecord, Nodes, PublicKey, Statement};
 
@@ -59,7 +59,7 @@ impl<'a> Readers<'a> {
     /// Whether the node with this number is the home of a bucket, or may have its files.
     pub(in crate::node) fn includes(&self, id: &BucketId, number: u64) -> Result<bool> {
         let nodes = self.node.ledger.nodes().unwrap_or_default();
-        let Some(bucket) = self.node.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(false) };
+        let Some(bucket) = self.node.ledger.bucket(id)? else { return Ok(false) };
         let is_home = nodes.get(number).is_some_and(|node| node.wallet == bucket.record.owner);
         Ok(is_home || self.all(&nodes, &bucket)?.iter().any(|node| node.number == number))
     }
@@ -74,7 +74,7 @@ impl<'a> Readers<'a> {
         if !self.is_private(id)? || self.includes(id, number)? || is_named_now()? {
             return Ok(());
         }
-        let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(id)?;
         let name = bucket.map_or_else(|| id.to_string(), |bucket| bucket.record.name.to_string());
         let node = self.node.ledger.nodes().and_then(|nodes| Some(nodes.get(number)?.name.to_string()));
         let node = node.unwrap_or_else(|| "this machine".to_owned());
@@ -173,11 +173,11 @@ impl<'a> Readers<'a> {
 
     fn save_admission(&self, id: &BucketId, row: Option<Vec<u8>>) -> Result<()> {
         let ledger = &self.node.ledger;
-        ledger.write_local(&[(admission_key(id), row)]).and_then(|()| ledger.sync()).map_err(errors::ledger)
+        Ok(ledger.write_local(&[(admission_key(id), row)]).and_then(|()| ledger.sync())?)
     }
 
     fn undo_admission(&self, bucket: &Bucket) -> Result<()> {
-        let Some(row) = self.node.ledger.local(&admission_key(&bucket.id)).map_err(errors::ledger)? else {
+        let Some(row) = self.node.ledger.local(&admission_key(&bucket.id))? else {
             return Ok(());
         };
         if bucket.record.owner == *self.node.wallet.public() {
@@ -192,7 +192,7 @@ impl<'a> Readers<'a> {
     /// Whether a `hand` has named a reader, and was interrupted before it could take that back.
     pub(super) fn has_abandoned_admission(&self, id: &BucketId) -> Result<bool> {
         let hands = self.node.copies.hands.lock();
-        Ok(!hands.contains_key(id) && self.node.ledger.local(&admission_key(id)).map_err(errors::ledger)?.is_some())
+        Ok(!hands.contains_key(id) && self.node.ledger.local(&admission_key(id))?.is_some())
     }
 
     pub(super) fn undo_abandoned_admission(&self, bucket: &Bucket) -> Result<()> {
@@ -215,25 +215,25 @@ impl<'a> Readers<'a> {
     /// Note that this node takes part in a chain whose buckets have copies without readers.
     pub(in crate::node) fn note_trust(&self) -> Result<()> {
         let ledger = &self.node.ledger;
-        if ledger.has_strangers() || ledger.local(UNNAMED).map_err(errors::ledger)?.is_some() {
+        if ledger.has_strangers() || ledger.local(UNNAMED)?.is_some() {
             return Ok(());
         }
-        ledger.write_local(&[(UNNAMED.to_vec(), Some(Vec::new()))]).map_err(errors::ledger)
+        Ok(ledger.write_local(&[(UNNAMED.to_vec(), Some(Vec::new()))])?)
     }
 
     /// After the switch to stake, continue the copies that no agreement has named: those of a wallet node, and of newer buckets.
     pub(in crate::node) fn name_remaining(&self) -> Result<()> {
         let ledger = &self.node.ledger;
-        if !ledger.has_strangers() || ledger.local(UNNAMED).map_err(errors::ledger)?.is_none() {
+        if !ledger.has_strangers() || ledger.local(UNNAMED)?.is_none() {
             return Ok(());
         }
         let nodes = newest_nodes(self.node)?;
-        let lists = ledger.membership_entries().map_err(errors::ledger)?;
+        let lists = ledger.membership_entries()?;
         let switch = lists.iter().find(|(_, body)| matches!(body, Body::Nodes(nodes) if nodes.is_staked()));
         let Some((index, Body::Nodes(then))) = switch else { return Ok(()) };
 
         let copies = Copies::of(self.node);
-        for bucket in ledger.buckets().map_err(errors::ledger)? {
+        for bucket in ledger.buckets()? {
             let is_older =
                 self.node.logged(&bucket.id)?.and_then(|created| created.index).is_some_and(|created| created < *index);
             if bucket.record.owner != *self.node.wallet.public() || !is_older || self.were_ever_named(&bucket.id)? {
@@ -245,7 +245,7 @@ impl<'a> Readers<'a> {
                 state(self.node, [naming(&bucket.id, wallets)])?;
             }
         }
-        ledger.write_local(&[(UNNAMED.to_vec(), None)]).map_err(errors::ledger)
+        Ok(ledger.write_local(&[(UNNAMED.to_vec(), None)])?)
     }
 
     /// The statements that name, for each bucket of this node, the machines that have its files or must have them.

@@ -2,8 +2,7 @@
 
 use super::{Copies, Readers};
 use crate::api;
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::peer::Wanted;
 use crate::root::rows;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -36,7 +35,7 @@ struct Removals {
 impl Readers<'_> {
     fn namings(&self, id: &BucketId) -> Result<Namings> {
         let key = rows::namings(id);
-        let row = self.node.ledger.local(&key).map_err(errors::ledger)?;
+        let row = self.node.ledger.local(&key)?;
         let mut namings: Namings = row.and_then(|row| borsh::from_slice(&row).ok()).unwrap_or_default();
 
         let start = namings.end;
@@ -66,15 +65,14 @@ impl Readers<'_> {
     fn removals(&self) -> Result<Removals> {
         let ledger = &self.node.ledger;
         let last = ledger.nodes().unwrap_or_default().last;
-        let cached: Option<Removals> =
-            ledger.local(REMOVALS).map_err(errors::ledger)?.and_then(|row| borsh::from_slice(&row).ok());
+        let cached: Option<Removals> = ledger.local(REMOVALS)?.and_then(|row| borsh::from_slice(&row).ok());
         if let Some(cached) = cached.filter(|cached| cached.last == last) {
             return Ok(cached);
         }
 
         let mut removals = Removals { last, ..Removals::default() };
         let mut before = Nodes::default();
-        for (index, body) in ledger.membership_entries().map_err(errors::ledger)? {
+        for (index, body) in ledger.membership_entries()? {
             let Body::Nodes(after) = body else { continue };
             let gone =
                 before.list.iter().filter(|node| after.epoch == before.epoch && after.of(&node.wallet).is_none());
@@ -89,7 +87,7 @@ impl Readers<'_> {
     /// The wallets of the readers, each with the position in the log since which it is one. A machine that was removed must be named again.
     pub(super) fn named(&self, id: &BucketId) -> Result<BTreeMap<PublicKey, u64>> {
         let mut named: BTreeMap<PublicKey, u64> = BTreeMap::new();
-        if self.node.ledger.readers(id).map_err(errors::ledger)?.is_empty() {
+        if self.node.ledger.readers(id)?.is_empty() {
             return Ok(named);
         }
 
@@ -105,11 +103,11 @@ impl Readers<'_> {
     /// Whether the home that has last named the readers has included itself.
     pub(super) fn has_named_itself(&self, id: &BucketId) -> Result<bool> {
         let ledger = &self.node.ledger;
-        if ledger.readers(id).map_err(errors::ledger)?.is_empty() {
+        if ledger.readers(id)?.is_empty() {
             return Ok(false);
         }
         let Namings { readers: Some(readers), author: Some(author), .. } = self.namings(id)? else { return Ok(false) };
-        Ok(readers.contains_key(&ledger.first_key(&author).map_err(errors::ledger)?))
+        Ok(readers.contains_key(&ledger.first_key(&author)?))
     }
 
     pub(super) fn were_ever_named(&self, id: &BucketId) -> Result<bool> {
@@ -137,7 +135,7 @@ impl Readers<'_> {
         let is_it = |entry: Option<wizefs_ledger::Entry>| {
             entry.and_then(|entry| entry.hashed()) == Some((wanted.size, wanted.blake3))
         };
-        if !self.is_private(id)? || is_it(ledger.entry(id, path).map_err(errors::ledger)?) {
+        if !self.is_private(id)? || is_it(ledger.entry(id, path)?) {
             return Ok(true);
         }
         let since = self.since(id, number)?;
@@ -146,17 +144,17 @@ impl Readers<'_> {
         }
 
         let past = Copies::of(self.node).past_of(id)?;
-        let puts = past.puts_with_hash(ledger, &api::hex(&wanted.blake3)).map_err(errors::ledger)?;
+        let puts = past.puts_with_hash(ledger, &api::hex(&wanted.blake3))?;
         // The parts of a manifest have no put.
         if puts.last().is_none_or(|last| *last >= since) {
             return Ok(true);
         }
 
         let since = since.min(past.end());
-        let was_at = |path: &TreePath| past.entry(ledger, since, path).map(is_it).map_err(errors::ledger);
+        let was_at = |path: &TreePath| past.entry(ledger, since, path).map(is_it).map_err(Error::from);
         for index in puts.into_iter().rev() {
-            for event in past.events_at(ledger, index).map_err(errors::ledger)? {
-                if let Some(path) = past.document_path(ledger, since, event.document).map_err(errors::ledger)?
+            for event in past.events_at(ledger, index)? {
+                if let Some(path) = past.document_path(ledger, since, event.document)?
                     && was_at(&path)?
                 {
                     return Ok(true);

@@ -8,7 +8,6 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::buckets::identity::Backing;
 use crate::node::chain::marks::is_foreign;
-use crate::node::errors;
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::registry::BucketConf;
 use crate::warning::{self, Warning};
@@ -53,7 +52,7 @@ impl Copies<'_> {
     pub(in crate::node) fn mark_for_refill(&self, id: &BucketId) -> Result<()> {
         let ledger = &self.node.ledger;
         let rows = sink::rows_of_new_copy(id, ledger.size());
-        ledger.write_local(&rows).and_then(|()| ledger.sync()).map_err(errors::ledger)
+        Ok(ledger.write_local(&rows).and_then(|()| ledger.sync())?)
     }
 
     /// During an interruption, people may have worked in an adopted folder or replaced its disk. So all paths are compared again.
@@ -66,7 +65,7 @@ impl Copies<'_> {
             crate::node::buckets::backing::make(BucketKind::Loopback, &conf.originpath)?;
             backing.remember()?;
             let row = sink::to_do(&bucket_id(&conf)?, &[], sink::ToDo::Deep);
-            self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+            self.node.ledger.write_local(&[row])?;
         }
         Ok(conf)
     }
@@ -123,7 +122,7 @@ impl Copies<'_> {
             paths.extend(is_foreign(entry).then(|| format!("{name}/{path}")));
             ControlFlow::Continue(())
         });
-        walked.map_err(errors::ledger)?;
+        walked?;
         if paths.is_empty() {
             return Ok(None);
         }

@@ -12,11 +12,12 @@ use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::conditions::Conditional;
 use crate::node::snapshots::{Rights, RightsAt};
 use crate::node::versions::Versions;
-use crate::node::{OpenBucket, Replaced, errors};
+use crate::node::{OpenBucket, Replaced};
 use crate::peer::Wanted;
 use std::collections::HashMap;
 use std::io::Read;
 use std::time::Duration;
+use wizefs_fs::FsError;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::{AnyBucket, Applied, Attributes, BucketPath, FoundKind, Replacing, Restoring, Source};
 use wizefs_ledger::{BucketId, Content, Entry, Hashes, Leaf, TreePath};
@@ -49,7 +50,7 @@ fn repaired_attributes(present: &Leaf, good: &Leaf, is_outside_edit: bool) -> At
 impl Copies<'_> {
     /// Whether this node has only a copy of the bucket.
     pub(crate) fn is_copy(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&sink::seen_row(id)).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&sink::seen_row(id))?.is_some())
     }
 
     /// Whether a copy has not been updated at a path since the last change there.
@@ -65,7 +66,7 @@ impl Copies<'_> {
         {
             return Ok(true);
         }
-        let last = self.node.ledger.last_change(id, &path).map_err(errors::ledger)?;
+        let last = self.node.ledger.last_change(id, &path)?;
         Ok(last.and_then(|last| last.index).is_some_and(|index| seen.is_none_or(|seen| index >= seen)))
     }
 
@@ -75,7 +76,7 @@ impl Copies<'_> {
             return Ok(());
         }
         let rows: Vec<_> = paths.iter().map(|path| sink::to_do(id, path, ToDo::Read)).collect();
-        self.node.ledger.write_local(&rows).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&rows)?;
         self.wake_copying();
         Ok(())
     }
@@ -134,7 +135,7 @@ impl Repairs<'_> {
         let stored = self.bucket.stored_path(path)?;
         let used = self.bucket.fs()?;
         let fs = used.stored();
-        let failed = |error| errors::cannot("repair", name, path, error);
+        let failed = |error| Error::cannot("repair", name, path, error);
         let files = Restoring::of(&fs).map_err(failed)?;
 
         let (entry, mut rights, is_alike) = self.prepare(&fs, &files, path)?;
@@ -197,9 +198,9 @@ impl Repairs<'_> {
         let node = self.copies.node;
         for (folder, entry) in std::mem::take(&mut self.folders) {
             let used = self.bucket.fs()?;
-            let files = Restoring::of(&used.stored()).map_err(errors::fs)?;
+            let files = Restoring::of(&used.stored())?;
             let write = |path: &TreePath, source: Source<'_>, rights: &Rights| {
-                files.write(&bucket_path(path)?, source, &rights.metadata, Replacing::Nothing).map_err(errors::fs)
+                files.write(&bucket_path(path)?, source, &rights.metadata, Replacing::Nothing).map_err(Error::from)
             };
 
             for (special, rights) in self.rights.specials_in(node, &folder, &entry)? {
@@ -212,7 +213,7 @@ impl Repairs<'_> {
 
         // The next repair finds the other names of a file by its new inode.
         if !self.written.is_empty() {
-            self.bucket.fs()?.snapshot().map_err(errors::fs)?;
+            self.bucket.fs()?.snapshot()?;
         }
         Ok(())
     }
@@ -222,14 +223,14 @@ impl Repairs<'_> {
         let name = &self.bucket.name;
         let at = self.bucket.tree_path(path)?;
         let stored = self.bucket.stored_path(path)?;
-        let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at).map_err(errors::ledger)? else {
+        let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at)? else {
             return Err(Error::new(
                 Kind::Unsupported,
                 format!("{name}/{path} is not a file: only files can be fetched"),
             ));
         };
 
-        let failed = |error| errors::cannot("repair", name, path, error);
+        let failed = |error| Error::cannot("repair", name, path, error);
         if fs.written().map_err(failed)?.contains(&stored)
             && !fs.is_unreadable(&stored)
             && fs.record().map_err(failed)?.open_writers.contains(&stored)
@@ -262,11 +263,11 @@ impl Repairs<'_> {
         blake3: [u8; 32],
         put: impl FnOnce(u32) -> Result<()>,
     ) -> Result<()> {
-        let files = Restoring::of(fs).map_err(|error| errors::cannot("restore", &self.bucket.name, path, error))?;
+        let files = Restoring::of(fs).map_err(|error| Error::cannot("restore", &self.bucket.name, path, error))?;
         let stored = self.bucket.stored_path(path)?;
         let (entry, rights, is_alike) = self.prepare(&fs.stored(), &files, path)?;
         // A put keeps the owner and the ACL of the file that it replaces.
-        let keeps_rights = is_alike && files.metadata(&stored).map_err(errors::fs)?.has_accounts_of(&rights.metadata);
+        let keeps_rights = is_alike && files.metadata(&stored)?.has_accounts_of(&rights.metadata);
         if is_alike && entry.hashed().is_none_or(|(_, recorded)| recorded != blake3) {
             // The rights are those of a later, foreign content.
             return put(0o7777);
@@ -276,7 +277,7 @@ impl Repairs<'_> {
 
         let source = other.as_ref().map_or(Source::Present, |other| Source::Link(other, blake3));
         let applied = files.write(&stored, source, &rights.metadata, Replacing::Anything);
-        self.note(path, &rights, applied.map_err(errors::fs)?);
+        self.note(path, &rights, applied?);
         Ok(())
     }
 
@@ -289,14 +290,14 @@ impl Repairs<'_> {
     fn make_folder(&mut self, fs: &AnyBucket, files: &Restoring, stored: &BucketPath) -> Result<()> {
         let mut folder = BucketPath::ROOT;
         for name in stored.components() {
-            folder = folder.join(name).map_err(|error| errors::fs(error.into()))?;
+            folder = folder.join(name).map_err(FsError::from)?;
             let at = tree_path(&folder)?;
-            if fs.inspect(&folder).map_err(errors::fs)?.is_none()
-                && let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at).map_err(errors::ledger)?
+            if fs.inspect(&folder)?.is_none()
+                && let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at)?
             {
                 let rights = self.rights.of(self.copies.node, &at, &entry, None)?;
                 let applied = files.write(&folder, Source::Folder, &rights.metadata, Replacing::Nothing);
-                self.note(&self.bucket.opened_path(&folder), &rights, applied.map_err(errors::fs)?);
+                self.note(&self.bucket.opened_path(&folder), &rights, applied?);
                 self.folders.push((at, entry));
             }
         }
@@ -339,8 +340,8 @@ impl Repairs<'_> {
         };
 
         let kept = Versions::of(node).open(&self.bucket.id, wanted.size, &wanted.blake3);
-        match kept.and_then(|kept| kept.check().map(|()| kept).map_err(errors::fs)) {
-            Ok(kept) => put(&mut kept.reader())?.map_err(|error| errors::cannot("repair", name, path, error)),
+        match kept.and_then(|kept| kept.check().map(|()| kept).map_err(Error::from)) {
+            Ok(kept) => put(&mut kept.reader())?.map_err(|error| Error::cannot("repair", name, path, error)),
             Err(why) if !Cluster::of(node).has_others() => Err(nowhere(name, path, &why)),
             Err(_) => {
                 let (_, bucket) = self.copies.bucket_by_id(&self.bucket.id)?;

@@ -7,7 +7,6 @@ use super::{Copies, sink};
 use crate::api;
 use crate::error::{Result, listed};
 use crate::name::BucketName;
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::node::health::mass_changes;
 use crate::node::snapshots::{Record, Snapshot, Snapshots};
@@ -115,7 +114,7 @@ impl Copies<'_> {
         mass_changes::exempting(self.node, name, || {
             for some in changes.chunks(CHANGES_AT_ONCE) {
                 let last = self.last_number(&bucket.id)?;
-                Notary::restate(&self.node.ledger, &bucket.id, last, some).map_err(errors::ledger)?;
+                Notary::restate(&self.node.ledger, &bucket.id, last, some)?;
                 self.node.seal()?;
             }
             Ok(())
@@ -129,7 +128,7 @@ impl Copies<'_> {
         let (gaps, quiet, long) = Default::default();
         let record = Record { change, since: change, gaps, quiet, long, partial: 0, origin, ..snapshot.record.clone() };
 
-        record.state(&self.node.ledger, &bucket.id, api::now_us(), &[]).map_err(errors::ledger)?;
+        record.state(&self.node.ledger, &bucket.id, api::now_us(), &[])?;
         self.node.seal()
     }
 
@@ -172,7 +171,7 @@ impl Rollback<'_> {
     fn find_lacking(&self) -> Result<Vec<TreePath>> {
         let ledger = &self.copies.node.ledger;
         if self.has_files {
-            let marked = sink::all_to_do(ledger, &self.bucket.id, usize::MAX, |_| true).map_err(errors::ledger)?;
+            let marked = sink::all_to_do(ledger, &self.bucket.id, usize::MAX, |_| true)?;
             return Ok(marked.into_iter().map(|(path, _)| path).filter(|path| !path.is_root()).collect());
         }
 
@@ -184,7 +183,7 @@ impl Rollback<'_> {
             }
             ControlFlow::Continue(())
         });
-        walked.map_err(errors::ledger)?;
+        walked?;
         let included = Exclusions::of(self.copies.node, &self.bucket.id)?.included(self.copies.node, lacking)?;
         Ok(included.into_iter().map(|(path, _)| path).collect())
     }
@@ -229,7 +228,7 @@ impl Rollback<'_> {
         let content = if path.is_root() {
             snapshot.record.head().map(|head| (head.size, head.blake3))
         } else {
-            let entry = self.past.entry(&self.copies.node.ledger, snapshot.index, path).map_err(errors::ledger)?;
+            let entry = self.past.entry(&self.copies.node.ledger, snapshot.index, path)?;
             entry.and_then(|entry| entry.hashed())
         };
         content.map(|content| self.is_kept(content)).transpose()
@@ -294,7 +293,7 @@ impl Rollback<'_> {
             for (side, end) in [snapshot.index, self.past.end()].into_iter().enumerate() {
                 let Some(id) = &ids[side] else { continue };
                 let children = self.past.children(&self.copies.node.ledger, end, id, b"", usize::MAX);
-                for (name, entry) in children.map_err(errors::ledger)? {
+                for (name, entry) in children? {
                     entries.entry(name).or_default()[side] = Some(entry);
                 }
             }

@@ -6,7 +6,6 @@ use super::distrust::own_user;
 use super::mirror::bucket_path;
 use super::sink::HasMetadata;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::files::stored::StoredFiles;
 use crate::node::versions::Versions;
@@ -44,7 +43,7 @@ impl Copies<'_> {
             return Err(Error::new(Kind::FileMissing, "it had left the bucket before this machine became a reader")
                 .without_hint());
         }
-        let from_packs = || read(&Versions::of(self.node).open(id, wanted.size, &wanted.blake3)?).map_err(errors::fs);
+        let from_packs = || read(&Versions::of(self.node).open(id, wanted.size, &wanted.blake3)?).map_err(Error::from);
         let from_file = || {
             let files = StoredFiles::of(self.node, &bucket)?;
             match files.open(path, wanted).and_then(|content| read(&content)) {
@@ -54,7 +53,7 @@ impl Copies<'_> {
                 Err(FsError::Damaged(_)) if files.is_changing(path) || !self.is_at(id, path, wanted)? => {
                     Err(Error::new(Kind::Busy, "it has changed again since it was recorded").without_hint())
                 }
-                answer => answer.map_err(|error| errors::cannot("send", &name, path, error)),
+                answer => answer.map_err(|error| Error::cannot("send", &name, path, error)),
             }
         };
         match self.is_at(id, path, wanted)? {
@@ -66,7 +65,7 @@ impl Copies<'_> {
     /// Refuse while the chain may name other readers than this machine has chosen.
     fn expect_to_serve(&self, bucket: &wizefs_ledger::Bucket) -> Result<()> {
         let ledger = &self.node.ledger;
-        let resumed = ledger.local(crate::root::rows::RESUMED).map_err(errors::ledger)?;
+        let resumed = ledger.local(crate::root::rows::RESUMED)?;
         if resumed
             .and_then(|row| row.try_into().ok())
             .is_some_and(|end| ledger.pending().first < u64::from_be_bytes(end))
@@ -87,7 +86,7 @@ impl Copies<'_> {
 
     /// Whether the ledger has the wanted content at a path.
     pub(super) fn is_at(&self, id: &BucketId, path: &BucketPath, wanted: Wanted) -> Result<bool> {
-        let entry = self.node.ledger.entry(id, &tree_path(path)?).map_err(errors::ledger)?;
+        let entry = self.node.ledger.entry(id, &tree_path(path)?)?;
         Ok(entry.and_then(|entry| entry.leaf()?.content.file()?.1) == Some(wanted.blake3))
     }
 
@@ -135,7 +134,7 @@ impl Copies<'_> {
 fn answer_of(read: Result<Option<Metadata>, FsError>, is_outdated: impl Fn() -> bool) -> Result<Answer> {
     match read {
         Ok(metadata) => Ok(metadata.map_or(Answer::Nothing, Answer::Known)),
-        Err(error) if matches!(error.errno(), Errno::MFILE | Errno::NFILE | Errno::NOMEM) => Err(errors::fs(error)),
+        Err(error) if matches!(error.errno(), Errno::MFILE | Errno::NFILE | Errno::NOMEM) => Err(Error::from(error)),
         Err(error) if matches!(error.errno(), Errno::NOENT | Errno::NOTDIR | Errno::LOOP) => {
             Ok(if is_outdated() { Answer::Outdated } else { Answer::Nothing })
         }

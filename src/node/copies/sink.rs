@@ -3,7 +3,6 @@
 //! again.
 
 use crate::error;
-use crate::node::errors;
 use crate::notary::{bucket_key, trouble};
 pub(crate) use crate::root::rows::{behind as behind_row, seen as seen_row};
 use std::cell::Cell;
@@ -39,13 +38,13 @@ pub(super) enum HasMetadata {
 
 impl HasMetadata {
     pub(super) fn of(ledger: &Ledger, bucket: &BucketId) -> error::Result<HasMetadata> {
-        let row = ledger.local(&bucket_key(bucket, METADATA, &[])).map_err(errors::ledger)?;
+        let row = ledger.local(&bucket_key(bucket, METADATA, &[]))?;
         let is_it = |has: &HasMetadata| row == has.row(bucket).1;
         Ok([HasMetadata::All, HasMetadata::Most].into_iter().find(is_it).unwrap_or(HasMetadata::None))
     }
 
     pub(super) fn set(self, ledger: &Ledger, bucket: &BucketId) -> error::Result<()> {
-        ledger.write_local(&[self.row(bucket)]).map_err(errors::ledger)
+        Ok(ledger.write_local(&[self.row(bucket)])?)
     }
 
     fn row(self, bucket: &BucketId) -> wizefs_ledger::Row {
@@ -120,7 +119,7 @@ impl<'a> Marks<'a> {
     }
 
     pub(super) fn get(&self, path: &TreePath) -> error::Result<Option<ToDo>> {
-        let row = self.ledger.local(&bucket_key(self.bucket, TO_DO, path.as_bytes())).map_err(errors::ledger)?;
+        let row = self.ledger.local(&bucket_key(self.bucket, TO_DO, path.as_bytes()))?;
         Ok(row.map(|row| ToDo::of(&row)))
     }
 
@@ -129,7 +128,7 @@ impl<'a> Marks<'a> {
         if self.get(path)? >= Some(what) {
             return Ok(());
         }
-        self.ledger.write_local(&[to_do(self.bucket, path.as_bytes(), what)]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[to_do(self.bucket, path.as_bytes(), what)])?)
     }
 
     /// The marks of the folders above a path, from its own folder up to the root.
@@ -147,7 +146,7 @@ impl<'a> Marks<'a> {
             rows.extend([(old.to_vec(), None), (key(to, &old[prefix.len()..]), Some(row.to_vec()))]);
             ControlFlow::Continue(())
         });
-        scanned.and_then(|()| self.ledger.write_local(&rows)).map_err(errors::ledger)?;
+        scanned.and_then(|()| self.ledger.write_local(&rows))?;
         // A deep mark of the root covers both places.
         let is_unsure = self.above(from)?.into_iter().rev().skip(1).any(|mark| mark > Some(ToDo::Look));
         let least = if is_unsure { ToDo::Deep } else { ToDo::Look };

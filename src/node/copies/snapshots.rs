@@ -7,7 +7,6 @@ use crate::api::{VersionsMode, now_us};
 use crate::clock::age;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::node::snapshots::{Snapshot, Snapshots};
 use crate::node::versions::Versions;
 use crate::peer::Wanted;
@@ -37,7 +36,7 @@ fn item_of(part: Part) -> Result<Item> {
 
 impl Copies<'_> {
     fn fetched_until(&self, id: &BucketId) -> Result<u64> {
-        let row = self.node.ledger.local(&rows::fetched(id)).map_err(errors::ledger)?;
+        let row = self.node.ledger.local(&rows::fetched(id))?;
         Ok(row.and_then(|bytes| bytes.first_chunk().copied()).map_or(0, u64::from_be_bytes))
     }
 
@@ -60,7 +59,7 @@ impl Copies<'_> {
 
     pub(super) fn past_of(&self, id: &BucketId) -> Result<Past> {
         let mut go_on = |_| if self.node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-        let past = self.node.ledger.past(id, &mut go_on).map_err(errors::ledger)?;
+        let past = self.node.ledger.past(id, &mut go_on)?;
         past.ok_or_else(|| Error::new(Kind::Stopping, "the node is stopping"))
     }
 
@@ -123,7 +122,7 @@ impl Copies<'_> {
 
         Versions::of(self.node).persist(&bucket.id);
         let row = (rows::fetched(&bucket.id), Some((latest.index + 1).to_be_bytes().to_vec()));
-        self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&[row])?;
         Ok(true)
     }
 
@@ -141,7 +140,7 @@ impl Copies<'_> {
 
         let until = self.fetched_until(id)?.min(last.index);
         let row = (rows::fetched(id), Some(until.to_be_bytes().to_vec()));
-        self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&[row])?;
         self.wake_copying();
         Ok(())
     }
@@ -219,7 +218,7 @@ impl Copies<'_> {
         let wanted = Wanted { size: part.size.min(MAX_PART_BYTES), blake3: part.blake3 };
         let path = item_of(part)?.path;
         let mut bytes = Vec::new();
-        self.fetch_replaced(bucket, &path, wanted)?.read_to_end(&mut bytes).map_err(|e| errors::fs(e.into()))?;
+        self.fetch_replaced(bucket, &path, wanted)?.read_to_end(&mut bytes).map_err(FsError::from)?;
         if blake3::hash(&bytes) != part.blake3 {
             return Err(Error::new(Kind::Damaged, "a part of a manifest has arrived damaged"));
         }
@@ -260,7 +259,7 @@ impl Copies<'_> {
             }
             Ok(true)
         });
-        walked.map_err(errors::fs)?;
+        walked?;
 
         fetched.take().iter().rev().try_for_each(|bytes| versions.store(&bucket.id, &mut &bytes[..]))
     }
@@ -272,7 +271,7 @@ impl Copies<'_> {
             replaced.push(row.clone());
             ControlFlow::Continue(())
         });
-        scanned.map_err(errors::ledger)?;
+        scanned?;
 
         for row in replaced {
             let is_in_snapshot = self.node.logged(&row.put)?.is_some_and(|put| put.index < Some(snapshot.index));

@@ -6,7 +6,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::chain::marks::Marks;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::peer::copying::{HomeSettings, PassedMark, Source};
 use std::time::Instant;
@@ -19,7 +18,7 @@ impl Copies<'_> {
             return Ok(());
         }
 
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger.buckets()? {
             if bucket.record.owner == *self.node.wallet.public() {
                 Versions::of(self.node).complete_tombstones(&bucket.id)?;
                 // Some buckets never get another home, and a new home first adopts the settings of the last one.

@@ -9,7 +9,7 @@ use crate::node::buckets::identity::Backing;
 use crate::node::past::{FOLDER_MODE, top_folder};
 use crate::node::snapshots::RightsAt;
 use crate::node::versions::Versions;
-use crate::node::{Foreign, errors, our_mounts};
+use crate::node::{Foreign, our_mounts};
 use crate::notary::bucket_key;
 use crate::registry::BucketConf;
 use crate::text_file;
@@ -83,12 +83,12 @@ impl Copies<'_> {
     }
 
     fn is_taken_back(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&bucket_key(id, SURVIVED, &[])).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&bucket_key(id, SURVIVED, &[]))?.is_some())
     }
 
     /// Whether a file of a surviving folder was saved after its record, and before the rescue. A failing disk changes no time.
     pub(crate) fn is_later_save(&self, id: &BucketId, entry: &Entry, mtime_ns: i64) -> Result<bool> {
-        let row = self.node.ledger.local(&bucket_key(id, SURVIVED, &[])).map_err(errors::ledger)?;
+        let row = self.node.ledger.local(&bucket_key(id, SURVIVED, &[]))?;
         let Some(rescued_us) = row.and_then(|row| row.try_into().ok()).map(i64::from_be_bytes) else {
             return Ok(false);
         };
@@ -151,7 +151,7 @@ impl Copies<'_> {
             }
             ControlFlow::Continue(())
         });
-        visited.map(|()| likeness).map_err(errors::ledger)
+        Ok(visited.map(|()| likeness)?)
     }
 
     /// Give the table a row for each entry that it lacks.
@@ -159,9 +159,9 @@ impl Copies<'_> {
         let mut seed = |path: &TreePath, entry: &Entry| -> Result<()> {
             let folder_mode = entry.is_directory().then(|| entry.mode().unwrap_or(FOLDER_MODE));
             let rows = LoopbackBucket::seed_rows(sink, &super::mirror::bucket_path(path)?, folder_mode);
-            let rows = rows.map_err(errors::fs)?.into_iter().map(|row| (bucket_key(id, b'r', &row.key), row.value));
+            let rows = rows?.into_iter().map(|row| (bucket_key(id, b'r', &row.key), row.value));
             let rows = Vec::from_iter(rows);
-            if rows.is_empty() { Ok(()) } else { self.node.ledger.write_local(&rows).map_err(errors::ledger) }
+            if rows.is_empty() { Ok(()) } else { self.node.ledger.write_local(&rows).map_err(Error::from) }
         };
 
         self.each_entry(id, &mut seed)
@@ -174,7 +174,7 @@ impl Copies<'_> {
         if !self.node.registry.lock().contains(name) {
             self.node.registry.lock().make_state_dir(name)?;
             let row = (bucket_key(&id, SURVIVED, &[]), Some(api::now_us().to_be_bytes().to_vec()));
-            self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+            self.node.ledger.write_local(&[row])?;
             self.seed_table(&id, &*self.sink_of(saved)?)?;
             self.end_copy(name, &id)?;
             Backing::of(self.node, saved).remember()?;
@@ -199,7 +199,7 @@ impl Copies<'_> {
         let past = self.past_of(&bucket.id)?;
         let rights = RightsAt::new(self.node, &past, past.end())?;
         let open = self.node.stored_bucket(&name)?;
-        let files = Restoring::of(&open.fs()?.stored()).map_err(errors::fs)?;
+        let files = Restoring::of(&open.fs()?.stored())?;
 
         let mut paths: Vec<String> = Vec::new();
         let mut compare = |path: &TreePath, entry: &Entry| -> Result<()> {
@@ -228,7 +228,7 @@ impl Copies<'_> {
             result = visit(path, entry);
             if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        visited.map_err(errors::ledger).and(result)
+        visited.map_err(Error::from).and(result)
     }
 
     /// The disk on which a folder with this identity was, if it is not mounted.

@@ -7,10 +7,10 @@ use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::Cluster;
-use crate::node::errors;
 use crate::peer::Wanted;
 use crate::peer::copying::{Keeping, Source};
 use std::io::{Cursor, Read, Seek};
+use wizefs_fs::FsError;
 use wizefs_ledger::{Bucket, TreePath};
 
 /// Whether a request to another machine may succeed later.
@@ -80,9 +80,9 @@ impl Copies<'_> {
             let fs = open.fs().ok()?.stored();
             fs.open_file(&super::mirror::bucket_path(path).ok()?).ok()
         };
-        let mut file = crate::atomic_file::nameless_file(folder).map_err(|error| errors::fs(error.into()))?;
+        let mut file = crate::atomic_file::nameless_file(folder).map_err(FsError::from)?;
         download.assemble(&file, present().as_ref(), &room)?;
-        file.rewind().map_err(|error| errors::fs(error.into()))?;
+        file.rewind().map_err(FsError::from)?;
         Ok(Box::new(file))
     }
 }

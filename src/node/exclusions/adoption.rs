@@ -3,11 +3,11 @@
 use super::{Excluder, Exclusions};
 use crate::api::ExclusionsRequest;
 use crate::error::{Error, Kind, Result};
+use crate::node::OpenBucket;
 use crate::node::copies::Copies;
 use crate::node::files::foreign::FOLDER_OF_FSCK;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::mounts::{in_place, mountpoint};
-use crate::node::{OpenBucket, errors};
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::{BucketPath, Exclusion, fuse_mounts_in, mount_table};
 
@@ -53,7 +53,7 @@ impl Excluder<'_> {
         let mut add: Vec<String> = Vec::new();
         for path in paths.iter().filter(|path| !exclusions.covers(path.as_bytes(), true)) {
             let pattern = Exclusion::pattern_of(path);
-            let below = self.node.ledger.list(&bucket.id, &tree_path(path)?).map_err(errors::ledger)?;
+            let below = self.node.ledger.list(&bucket.id, &tree_path(path)?)?;
             if below.unwrap_or_default().is_empty() && periods.iter().all(|(known, ..)| *known != pattern) {
                 add.push(pattern);
             }

@@ -9,7 +9,7 @@ use crate::node::cluster::Cluster;
 use crate::node::health::check_times::{CheckTimes, Target};
 use crate::node::health::incidents;
 use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
@@ -112,7 +112,7 @@ impl<'n> Excluder<'n> {
             }
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger).and(count)
+        visited.map_err(Error::from).and(count)
     }
 
     /// The change is final when this returns.
@@ -175,7 +175,7 @@ impl<'n> Excluder<'n> {
             count += u64::from(is_new && !entry.is_directory());
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
         if count == 0 {
             return Ok(0);
         }

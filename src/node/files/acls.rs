@@ -2,9 +2,9 @@
 
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::past::{PastFound, PastTree};
 use crate::node::snapshots::RightsAt;
-use crate::node::{Node, errors};
 use wizefs_fs::{BucketPath, Metadata, Restoring};
 
 /// The permissions of everybody except the owner.
@@ -15,7 +15,7 @@ impl Node {
     pub(crate) fn metadata(&self, name: &BucketName, path: &BucketPath) -> Result<Option<Metadata>> {
         let bucket = self.bucket(name)?;
         let fs = bucket.fs()?;
-        Restoring::metadata_in(&fs, &bucket.stored_path(path)?).map_err(errors::fs)
+        Ok(Restoring::metadata_in(&fs, &bucket.stored_path(path)?)?)
     }
 
     /// The permissions that a copy of a file must not get. With an ACL, the mode has its mask in place of the group's permissions.

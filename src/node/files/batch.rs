@@ -7,9 +7,10 @@ use crate::api::{self, BatchAction, BatchRequest, EntryState, SeenEntry};
 use crate::error::MOST_NAMED;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::Node;
 use crate::node::access::{Action, Caller};
-use crate::node::{Node, errors};
 use crate::warning::{self, Warning};
+use wizefs_fs::FsError;
 use wizefs_fs::{BucketPath, FoundKind};
 
 struct Batch<'a> {
@@ -121,7 +122,7 @@ impl Batch<'_> {
         while let Some(folder) = folders.pop() {
             let fs = bucket.fs()?;
             bucket.check_access(self.caller, &fs, &folder, Action::Read)?;
-            let listed = fs.list(&folder).map_err(|e| errors::cannot("list", self.name, &folder, e))?;
+            let listed = fs.list(&folder).map_err(|e| Error::cannot("list", self.name, &folder, e))?;
             listed.iter().try_for_each(|found| bucket.check_access(self.caller, &fs, &found.path, Action::Remove))?;
             drop(fs);
             for found in listed {
@@ -157,7 +158,7 @@ impl Batch<'_> {
             if self.creates_folders && self.node.kind_at(name, &folder)?.is_none() {
                 self.node.make_dir(self.caller, name, &folder)?;
             }
-            folder = folder.join(part).map_err(|error| errors::fs(error.into()))?;
+            folder = folder.join(part).map_err(FsError::from)?;
         }
 
         self.in_use.expect_free(&to)?;

@@ -5,7 +5,7 @@
 
 use crate::error::{Error, Kind, Result};
 use crate::node::access::{Action, Caller};
-use crate::node::{Node, OpenBucket, errors, files};
+use crate::node::{Node, OpenBucket, files};
 use std::io::{self, Read};
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
 
@@ -73,7 +73,7 @@ impl Node {
         if conditions.matches.iter().chain(&conditions.differs).flatten().any(|tag| tag != "*") {
             bucket.check_access(caller, fs, path, Action::Read)?;
         }
-        let there = match fs.inspect(path).map_err(errors::fs)? {
+        let there = match fs.inspect(path)? {
             None => None,
             Some(found) if found.kind != FoundKind::File => Some(String::new()),
             Some(_) if !files::establish(fs, path)? => Some(String::new()),

@@ -5,7 +5,7 @@ use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::access::{Action, Caller};
-use crate::node::{Fate, Node, errors};
+use crate::node::{Fate, Node};
 use wizefs_fs::{BucketPath, FoundKind};
 
 impl Node {
@@ -33,7 +33,7 @@ impl Node {
         let fs = bucket.fs()?;
         bucket.check_access(caller, &fs, path, Action::Write)?;
         let made = caller.uploading(move || fs.make_dir(path, 0o755))?;
-        made.map_err(|e| errors::cannot("make", name, path, e))?;
+        made.map_err(|e| Error::cannot("make", name, path, e))?;
         self.seal_or_keep()
     }
 
@@ -51,7 +51,7 @@ impl Node {
         let stored = bucket.stored_path(path)?;
 
         let set = wizefs_fs::Restoring::of(&fs).and_then(|files| files.set_modified(&stored, time_ns));
-        set.map_err(|e| errors::cannot("set the time of", name, path, e))
+        set.map_err(|e| Error::cannot("set the time of", name, path, e))
     }
 
     /// Remove an empty folder. The change is final when this returns.
@@ -62,7 +62,7 @@ impl Node {
         let bucket = self.bucket(name)?;
         bucket.check_access(caller, &*bucket.fs()?, path, Action::Remove)?;
         let removed = bucket.fs()?.remove_dir(path);
-        removed.map_err(|e| errors::cannot("remove", name, path, e))?;
+        removed.map_err(|e| Error::cannot("remove", name, path, e))?;
         self.seal_or_keep()
     }
 
@@ -88,7 +88,7 @@ impl Node {
         bucket.check_move(caller, &*bucket.fs()?, from, to)?;
         let fate = self.guard(caller, &bucket, &*bucket.fs()?, to)?;
         let moved = bucket.fs()?.rename(from, to);
-        moved.map_err(|e| errors::cannot("move", name, from, e))?;
+        moved.map_err(|e| Error::cannot("move", name, from, e))?;
         Ok(fate)
     }
 }

@@ -10,7 +10,7 @@ use crate::node::chain::marks::Marks;
 use crate::node::chain::marks::is_foreign;
 use crate::node::copies::Copies;
 use crate::node::exclusions::{Excluder, Exclusions};
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
@@ -121,7 +121,7 @@ impl<'n> Foreign<'n> {
 
         let unreadable = self.find_touched(&BucketPath::ROOT, &mut |path| {
             match if is_copy { Ok(()) } else { self.keep_touched(path)? } {
-                Err(error @ FsError::Interrupted) => return Err(errors::fs(error)),
+                Err(error @ FsError::Interrupted) => return Err(Error::from(error)),
                 kept => has_failed |= kept.is_err(),
             }
             touched.push(path.clone());
@@ -129,7 +129,7 @@ impl<'n> Foreign<'n> {
         })?;
 
         let fs = self.bucket.fs()?;
-        fs.drain().map_err(errors::fs)?;
+        fs.drain()?;
         if let AnyBucket::Lz(archive) = &*fs
             && !self.node.is_stopping()
         {
@@ -184,19 +184,19 @@ impl<'n> Foreign<'n> {
     /// As [`Foreign::difference`], but twice the same, because programs may be working.
     pub(in crate::node) fn lasting_difference(&self, path: &BucketPath) -> Result<Option<Difference>> {
         let Some(difference) = self.difference(path) else { return Ok(None) };
-        self.bucket.fs()?.drain().map_err(errors::fs)?;
+        self.bucket.fs()?.drain()?;
         Ok(self.difference(path).filter(|again| *again == difference))
     }
 
     /// As [`Foreign::keep_edits`] for one file. Returns false if it has an edit that could not be kept.
     pub(crate) fn keep_edit(&self, path: &BucketPath) -> Result<bool> {
         let fs = self.bucket.fs()?;
-        if !self.is_possible() || fs.inspect(path).map_err(errors::fs)?.is_none() {
+        if !self.is_possible() || fs.inspect(path)?.is_none() {
             return Ok(true);
         }
         let stored = self.bucket.stored_path(path)?;
-        fs.examine(&stored, Purpose::Use).map_err(errors::fs)?;
-        Ok(!(fs.has_unrecorded(&stored).map_err(errors::fs)? && fs.is_edit(&stored)))
+        fs.examine(&stored, Purpose::Use)?;
+        Ok(!(fs.has_unrecorded(&stored)? && fs.is_edit(&stored)))
     }
 
     /// What a backup of the recorded tree lacks of these findings. It rightly has the good content of a damaged file.
@@ -276,14 +276,14 @@ impl<'n> Foreign<'n> {
         // If the size is the same, only the content shows whether there was an edit.
         let is_copy = Copies::of(self.node).is_copy(&self.bucket.id)?;
         for path in touched.iter().filter(|_| !is_copy) {
-            let size = self.bucket.fs()?.inspect(path).map_err(errors::fs)?.map(|found| found.size);
+            let size = self.bucket.fs()?.inspect(path)?.map(|found| found.size);
             let has_size =
                 self.entry(path)?.and_then(|entry| entry.hashed()).is_some_and(|(recorded, _)| Some(recorded) == size);
             if has_size || self.difference(path).is_none() {
-                self.keep_touched(path)?.map_err(errors::fs)?;
+                self.keep_touched(path)??;
             }
         }
-        self.bucket.fs()?.drain().map_err(errors::fs)?;
+        self.bucket.fs()?.drain()?;
 
         for path in touched.iter().chain(known) {
             found.extend(self.lasting_difference(path)?.map(|_| path.clone()));
@@ -316,7 +316,7 @@ impl<'n> Foreign<'n> {
                     }
                     continue;
                 }
-                found => found.map_err(errors::fs)?,
+                found => found?,
             };
             folders.extend(below);
             for path in touched {
@@ -420,9 +420,9 @@ impl<'n> Foreign<'n> {
     pub(crate) fn expect_none_missing(&self, folder: &BucketPath) -> Result<()> {
         let (bucket, fs) = (&self.bucket.name, self.bucket.fs()?);
         // A removal through the mount may still be on its way to the ledger.
-        fs.drain().map_err(errors::fs)?;
+        fs.drain()?;
         let recorded = self.node.recorded_in(&self.bucket, folder)?;
-        let found = fs.list(folder).map_err(errors::fs)?;
+        let found = fs.list(folder)?;
         let names: BTreeSet<&[u8]> =
             found.iter().filter_map(|one| Some(one.path.components().last()?.as_bytes())).collect();
         let missing = recorded.into_iter().filter(|(name, _)| !names.contains(name.as_slice()));
@@ -483,7 +483,7 @@ impl<'n> Foreign<'n> {
     }
 
     fn entry(&self, path: &BucketPath) -> Result<Option<Entry>> {
-        self.node.ledger.entry(&self.bucket.id, &self.bucket.tree_path(path)?).map_err(errors::ledger)
+        Ok(self.node.ledger.entry(&self.bucket.id, &self.bucket.tree_path(path)?)?)
     }
 
     /// Accept the present state of these paths, and seal once. One that fails keeps no other from it.

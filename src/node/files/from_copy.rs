@@ -8,7 +8,7 @@ use crate::name::{BucketName, pasted};
 use crate::node::chain::marks::Marks;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
 use std::io::{self, Read};
@@ -124,7 +124,7 @@ impl<'n> FromCopy<'n> {
                 true => fs.stored().put(&stored_path, Some(mode & mask), Some(mtime_ns), &mut content),
                 false => fs.put(path, Some(mode & mask), Some(mtime_ns), &mut content),
             });
-            stored.map(drop).map_err(|e| content.refused.unwrap_or_else(|| errors::cannot("restore", name, path, e)))
+            stored.map(drop).map_err(|e| content.refused.unwrap_or_else(|| Error::cannot("restore", name, path, e)))
         })?;
         drop(fs);
         self.node.seal_or_keep().map_err(|error| {

@@ -7,7 +7,7 @@ use crate::name::{BucketName, bucket_path};
 use crate::node::access::Caller;
 use crate::node::chain::marks::Marks;
 use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use crate::warning::{self, Warning};
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
@@ -66,7 +66,7 @@ impl Node {
             Err(error) if error.errno() == rustix::io::Errno::NOENT => {
                 return Ok(if matches!(fs.inspect(path), Ok(Some(_))) { Fate::Gone } else { Fate::Kept });
             }
-            is_unrecorded => is_unrecorded.map_err(errors::fs)?,
+            is_unrecorded => is_unrecorded?,
         };
         if let Err(error) = examined {
             tracing::debug!(%error, "a file cannot become a version");
@@ -76,7 +76,7 @@ impl Node {
         }
 
         if !has_versions && fs.is_undelivered(path) {
-            fs.drain().map_err(errors::fs)?;
+            fs.drain()?;
         }
         let entry = self.leaf(bucket, path)?.map(|(entry, _)| entry);
         let is_kept = match entry.as_ref().and_then(|entry| entry.hashed()) {
@@ -149,7 +149,7 @@ impl Node {
             return Ok(());
         }
         let bucket = self.bucket(name)?;
-        let found = bucket.fs()?.inspect(path).map_err(errors::fs)?;
+        let found = bucket.fs()?.inspect(path)?;
         if found.is_none_or(|found| found.kind != FoundKind::File || found.size == 0) {
             return Ok(());
         }
@@ -176,7 +176,7 @@ impl Node {
         }
         let Some((size, blake3)) = self.leaf(bucket, path)?.and_then(|(entry, _)| entry.hashed()) else {
             // Another client may have just removed it.
-            return Ok(fs.inspect(path).map_err(errors::fs)?.is_none());
+            return Ok(fs.inspect(path)?.is_none());
         };
 
         let is_intact = |content: Verified| std::io::copy(&mut content.reader(), &mut std::io::sink()).is_ok();

@@ -3,8 +3,9 @@
 use crate::api::now_us;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Caller;
-use crate::node::{Node, errors};
+use wizefs_fs::FsError;
 use wizefs_fs::{BucketPath, Found};
 
 /// Whether a client has locked a path, or anything below it.
@@ -31,11 +32,10 @@ impl Node {
         let fs = bucket.fs()?;
 
         // The kernel reports a close a moment later.
-        if !fs.written().map_err(errors::fs)?.is_empty() {
-            fs.record().map_err(errors::fs)?;
+        if !fs.written()?.is_empty() {
+            fs.record()?;
         }
-        let open_for_writing =
-            fs.stored().written().map_err(errors::fs)?.iter().map(|path| bucket.opened_path(path)).collect();
+        let open_for_writing = fs.stored().written()?.iter().map(|path| bucket.opened_path(path)).collect();
         Ok(InUse { node: self, name, is_locked, decided_us, open_for_writing })
     }
 
@@ -43,7 +43,7 @@ impl Node {
     pub(crate) fn expect_folders(&self, name: &BucketName, path: &BucketPath, depth: usize) -> Result<()> {
         let mut folder = BucketPath::ROOT;
         for part in path.components().take(depth) {
-            folder = folder.join(part).map_err(|error| errors::fs(error.into()))?;
+            folder = folder.join(part).map_err(FsError::from)?;
         }
         if depth > 0 && self.kind_at(name, &folder)?.is_none() {
             return Err(Error::new(Kind::FileMissing, format!("the folder {name}/{folder} was moved or deleted")));
@@ -96,7 +96,7 @@ impl InUse<'_> {
     /// Refuse to replace or delete what is at a path, if somebody else is working on it.
     pub(crate) fn expect_free(&self, path: &BucketPath) -> Result<()> {
         self.expect_unlocked(path)?;
-        let Some(found) = self.node.bucket(self.name)?.fs()?.inspect(path).map_err(errors::fs)? else { return Ok(()) };
+        let Some(found) = self.node.bucket(self.name)?.fs()?.inspect(path)? else { return Ok(()) };
         self.expect_untouched(&found)?;
         self.expect_no_newcomer(&found)
     }

@@ -2,7 +2,7 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use wizefs_fs::cipher::{BucketKeys, RECORD_BYTES, TEXT_BYTES, opened_size};
 use wizefs_fs::{BucketPath, Hashes};
 use wizefs_ledger::{Content, Entry, EntryNode, Envelope, FileOp, Leaf, Logged, Put, Transaction, TreePath};
@@ -112,7 +112,7 @@ impl Node {
     /// The ledger cannot be read.
     pub(super) fn recorded_in(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<Vec<(Vec<u8>, Entry)>> {
         let at = bucket.tree_path(path)?;
-        let recorded = self.ledger.list(&bucket.id, &at).map_err(errors::ledger)?.unwrap_or_default();
+        let recorded = self.ledger.list(&bucket.id, &at)?.unwrap_or_default();
         let Some(keys) = &bucket.keys else { return Ok(recorded) };
         let mut opened = Vec::with_capacity(recorded.len());
         for (name, entry) in recorded {
@@ -122,7 +122,7 @@ impl Node {
             }
             // The first part of a long name is a directory.
             let (EntryNode::Directory { .. }, Some(below)) = (&entry.node, at.join(&name)) else { continue };
-            for (rest, entry) in self.ledger.list(&bucket.id, &below).map_err(errors::ledger)?.unwrap_or_default() {
+            for (rest, entry) in self.ledger.list(&bucket.id, &below)?.unwrap_or_default() {
                 opened.extend(keys.open_long_name(&name, &rest).ok().map(|name| (name, entry)));
             }
         }
@@ -132,7 +132,7 @@ impl Node {
 
     /// What the ledger has at a path, if it is a file or symbolic link.
     pub(super) fn leaf(&self, bucket: &OpenBucket, path: &BucketPath) -> Result<Option<(Entry, Leaf)>> {
-        let entry = self.ledger.entry(&bucket.id, &bucket.tree_path(path)?).map_err(errors::ledger)?;
+        let entry = self.ledger.entry(&bucket.id, &bucket.tree_path(path)?)?;
         Ok(entry.and_then(|entry| match entry.node.clone() {
             EntryNode::Leaf(leaf) => Some((entry, leaf)),
             EntryNode::Directory { .. } => None,

@@ -9,7 +9,7 @@ use crate::name::{BucketName, folded};
 use crate::node::access::{Action, Caller};
 use crate::node::buckets::findings::Verdicts;
 use crate::node::copies::Copies;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::listing::Part;
@@ -64,7 +64,7 @@ impl Node {
             Some(one) if one.kind != FoundKind::Directory => part.of(vec![one], |one| name_of(one)),
             _ => {
                 bucket.check_access(caller, &fs, path, Action::Read)?;
-                order.list(&fs, path, &part).map_err(errors::fs)?
+                order.list(&fs, path, &part)?
             }
         };
         if found.iter().any(|found| fs.is_undelivered(&found.path)) {
@@ -97,7 +97,7 @@ impl Node {
     fn recorded_of(&self, bucket: &OpenBucket, found: &[Found]) -> Result<Vec<(Vec<u8>, Entry)>> {
         let mut recorded = Vec::with_capacity(found.len());
         for one in found {
-            let entry = self.ledger.entry(&bucket.id, &bucket.tree_path(&one.path)?).map_err(errors::ledger)?;
+            let entry = self.ledger.entry(&bucket.id, &bucket.tree_path(&one.path)?)?;
             recorded.extend(entry.map(|entry| (name_of(one).as_bytes().to_vec(), entry)));
         }
         recorded.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));

@@ -7,7 +7,7 @@ use crate::name::{BucketName, pasted};
 use crate::node::access::{Action, Caller, Disk, denied};
 use crate::node::chain::marks::Marks;
 use crate::node::health::check_times::CheckTimes;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use std::sync::Arc;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, FsError, Mark, Metadata, PIECE_BYTES, Verified};
 use wizefs_ledger::Leaf;
@@ -99,8 +99,8 @@ impl Node {
                 last_recorded => break last_recorded?,
             };
             // Another program may have removed the file since it was found, or created it since `establish`.
-            fs.drain().map_err(errors::fs)?;
-            let is_same = fs.inspect(path).map_err(errors::fs)?.is_some_and(|now| now == found);
+            fs.drain()?;
+            let is_same = fs.inspect(path)?.is_some_and(|now| now == found);
             doubts = if is_same && !fs.is_pending(path) { doubts + 1 } else { 0 };
             looks += 1;
             if doubts == DOUBTS {
@@ -114,7 +114,7 @@ impl Node {
         };
         if recorded.stored.status == TxStatus::Pending {
             // Never show a transaction that a power cut could undo. Final ones are already on the disk.
-            self.ledger.sync().map_err(errors::ledger)?;
+            self.ledger.sync()?;
         }
         Ok(recorded)
     }
@@ -190,12 +190,12 @@ impl Node {
                 Err(FsError::Damaged(_)) => {}
                 // A damaged member fails its own checksum, before it is compared with the ledger.
                 Err(FsError::Os { errno: rustix::io::Errno::IO, .. }) if is_archive => {}
-                Err(error) => return Err(errors::cannot("read", name, path, error)),
+                Err(error) => return Err(Error::cannot("read", name, path, error)),
             }
             // The content may be newer than the ledger's record. So record it now if necessary, and deliver all changes.
             let fs = bucket.fs()?;
             establish(&fs, path)?;
-            fs.drain().map_err(errors::fs)?;
+            fs.drain()?;
             drop(fs);
             let now = self.recorded(name, path)?;
             // A file that is replaced again and again can differ several times. It only counts if the record is still the same.
@@ -292,7 +292,7 @@ impl Node {
 /// Why a member of an archive is not on the ledger. It cannot be read, so it cannot be accepted either.
 fn unreadable(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Option<Error> {
     let problem = if fs.is_read_only() { fs.open_file(path).err()? } else { return None };
-    let mut error = errors::cannot("read", name, path, problem);
+    let mut error = Error::cannot("read", name, path, problem);
     if error.kind == Kind::Failed {
         error = Error::new(Kind::Damaged, error.message).without_hint();
     }

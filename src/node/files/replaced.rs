@@ -5,7 +5,7 @@
 
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::{Node, errors};
+use crate::node::Node;
 use std::ffi::OsStr;
 use std::fs::{DirBuilder, File};
 use std::io;
@@ -49,7 +49,7 @@ impl Replaced {
     /// belongs to the one that was created last before it.
     pub(in crate::node) fn folders_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<Vec<(PathBuf, u64)>> {
         let mut creations: Vec<(BucketId, u64)> = Vec::new();
-        for namesake in node.ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)? {
+        for namesake in node.ledger.buckets_ever_named(name.as_str())? {
             creations.extend(node.logged(&namesake.id)?.map(|created| (namesake.id, created.time_us)));
         }
 
@@ -95,7 +95,7 @@ impl Replaced {
     /// # Errors
     /// It cannot be read or saved. Then it must not be replaced.
     pub(crate) fn save(&self, stored: &AnyBucket, path: &BucketPath) -> Result<()> {
-        let Some(found) = stored.inspect(path).map_err(errors::fs)? else { return Ok(()) };
+        let Some(found) = stored.inspect(path)? else { return Ok(()) };
         let to = self.folder.join(OsStr::from_bytes(path.as_bytes()));
         // The end of a content may be read twice.
         if to.symlink_metadata().is_ok() {
@@ -106,7 +106,7 @@ impl Replaced {
             (FoundKind::File | FoundKind::Unreadable, _) => match (stored.open_file(path), stored) {
                 (Ok(file), _) => self.create(&to, |to| copy(&file, to)),
                 (Err(_), AnyBucket::Lz(_)) => self.save_archive(),
-                (Err(error), _) => return Err(errors::cannot("save", &self.bucket, path, error)),
+                (Err(error), _) => return Err(Error::cannot("save", &self.bucket, path, error)),
             },
             _ => Ok(()),
         };
@@ -131,12 +131,12 @@ impl Replaced {
             Error::io(Kind::Failed, format!("cannot save {}/{path} in {}", self.bucket, self.folder.display()), &e)
         })?;
 
-        let (inode, _) = files.inode_at(path).map_err(errors::fs)?;
+        let (inode, _) = files.inode_at(path)?;
         if let Err(error) = files.remove(path) {
             self.unsave(path);
-            return Err(errors::cannot("move away", &self.bucket, path, error));
+            return Err(Error::cannot("move away", &self.bucket, path, error));
         }
-        files.forget_if_gone(inode).map_err(errors::fs)
+        Ok(files.forget_if_gone(inode)?)
     }
 
     /// Remove what was saved of a file that could not be replaced, because each retry saves it again.

@@ -8,9 +8,9 @@ use crate::api::lines::Lines;
 use crate::api::log_line;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, bucket_path, folded};
+use crate::node::Node;
 use crate::node::access::{Action, Caller};
 use crate::node::chain::history::Names;
-use crate::node::{Node, errors};
 use globset::{GlobBuilder, GlobMatcher};
 use serde::Deserialize;
 use std::collections::HashSet;
@@ -145,7 +145,7 @@ impl Node {
         let mut shown = HashSet::new();
         let mut scope = Vec::new();
         for name in &names {
-            let Some(bucket) = self.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? else { continue };
+            let Some(bucket) = self.ledger.bucket_named(name.as_str())? else { continue };
             scope.push(bucket.id);
             if self.search_bucket(caller, &pattern, (name, &bucket.id), pending, &mut shown, lines)?.is_break() {
                 return Ok(());
@@ -156,7 +156,7 @@ impl Node {
         }
         if let Some(hash) = &pattern.hash {
             if query.bucket.is_none() {
-                scope.extend(self.ledger.all_buckets().map_err(errors::ledger)?);
+                scope.extend(self.ledger.all_buckets()?);
                 scope.sort_unstable();
                 scope.dedup();
             }
@@ -211,7 +211,7 @@ impl Node {
         };
         match by_hash::present_by_index(self, pattern, id)? {
             Some(found) => drop(found.iter().try_for_each(|(path, entry)| visit(path, entry))),
-            None => self.ledger.entries(id, &mut visit).map_err(errors::ledger)?,
+            None => self.ledger.entries(id, &mut visit)?,
         }
         flow
     }
@@ -225,7 +225,7 @@ impl Node {
         entry: &Entry,
     ) -> Result<api::Match> {
         let txid = entry.content_txid();
-        let logged = self.ledger.transaction(&txid).map_err(errors::ledger)?;
+        let logged = self.ledger.transaction(&txid)?;
         let mut found = api::Match {
             bucket: Some(name.to_string()),
             path: api::path_of(path.as_bytes()),
@@ -282,7 +282,7 @@ impl Node {
             let path = keys.as_ref().map_or_else(|| stored.clone(), |keys| opened(keys, stored));
             let is_first = pattern.is_name(path.as_bytes()) && seen.insert(path);
             if !is_first
-                || self.ledger.entry(id, stored).map_err(errors::ledger)?.is_some()
+                || self.ledger.entry(id, stored)?.is_some()
                 || !names.shows(self, logged)?
                 || !shown.insert(logged.txid)
             {
@@ -302,7 +302,7 @@ impl Node {
                     ControlFlow::Break(())
                 }
             });
-        visited.map_err(errors::ledger).and(done)
+        visited.map_err(Error::from).and(done)
     }
 
     /// Files that were put earlier and no longer exist.

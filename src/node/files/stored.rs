@@ -3,7 +3,7 @@
 use crate::error::Result;
 use crate::name::BucketName;
 use crate::node::buckets::kept::KeptFolder;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use crate::notary::Notary;
 use crate::peer::Wanted;
 use std::path::PathBuf;
@@ -48,11 +48,11 @@ impl StoredFiles {
         if conf.kind()? == crate::name::BucketKind::Loopback {
             return Ok(StoredFiles::Folder { backing: conf.originpath, state });
         }
-        let table = Notary::own(Arc::clone(&node.ledger), *id).map_err(errors::ledger)?;
+        let table = Notary::own(Arc::clone(&node.ledger), *id)?;
         let options = ZipOptions { archive: conf.originpath, state, passphrase: None };
-        let archive = ZipBucket::open(options, Arc::new(table)).map_err(errors::fs)?;
+        let archive = ZipBucket::open(options, Arc::new(table))?;
         // That only ends the thread which records changes. The members can still be read.
-        archive.close().map_err(errors::fs)?;
+        archive.close()?;
         Ok(StoredFiles::Archive(archive))
     }
 

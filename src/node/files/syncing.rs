@@ -3,7 +3,7 @@
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::{Node, errors};
+use crate::node::Node;
 use wizefs_fs::BucketPath;
 
 /// Files that a barrier recorded by their size, as `ORIGIN/PATH`.
@@ -60,7 +60,7 @@ impl Node {
 
     /// As [`Node::sync`], only for the finished saves at or below a path. This starts no snapshot.
     pub(in crate::node) fn sync_path(&self, name: &BucketName, path: &wizefs_fs::BucketPath) -> Result<()> {
-        self.bucket(name)?.fs()?.record_file(path).map_err(errors::fs)?;
+        self.bucket(name)?.fs()?.record_file(path)?;
         self.seal_changes(Some(name))
     }
 
@@ -103,7 +103,7 @@ impl Node {
             // The bucket was just closed. If that failed, opening it again records the rest.
             return self.sync_bucket(name, unhashed);
         };
-        let report = fs.sync().map_err(errors::fs)?;
+        let report = fs.sync()?;
         let named = |path: &BucketPath| format!("{name}/{path}");
         unhashed.open_writers.extend(report.open_writers.iter().filter(|path| fs.is_pending(path)).map(named));
         unhashed.hashing.extend(report.hashing.iter().map(named));

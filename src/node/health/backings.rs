@@ -3,8 +3,8 @@
 use super::CHECK_DISK;
 use crate::error::{Error, Kind, Result, plain};
 use crate::name::{BucketKind, BucketName};
+use crate::node::Node;
 use crate::node::buckets::{backing, identity};
-use crate::node::{Node, errors};
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
 use crate::root::problems::{disk_of, space};
@@ -49,7 +49,7 @@ fn look(conf: &BucketConf, covered: Option<Arc<LoopbackFs>>) -> Result<Backing> 
     }
 
     if let Some(covered) = covered {
-        return covered.statfs(Ino::ROOT).map(Backing::On).map_err(errors::fs);
+        return Ok(covered.statfs(Ino::ROOT).map(Backing::On)?);
     }
     if !backing::is_there(conf)? {
         if refusal == Some(Errno::ACCESS) {

@@ -3,9 +3,9 @@
 use crate::clock::{DAY, age, modified_us};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
-use crate::node::{Node, errors};
 use crate::state_file;
 use std::fmt;
 use std::io::ErrorKind;
@@ -116,7 +116,7 @@ impl<'a> CheckTimes<'a> {
 
     fn first_recorded(&self, target: &Target) -> Result<u64> {
         let (Target::Files(name) | Target::Versions(name)) = target else {
-            let first = self.node.ledger.block(0).map_err(errors::ledger)?;
+            let first = self.node.ledger.block(0)?;
             return Ok(first.map_or(0, |block| block.header.time_us));
         };
 

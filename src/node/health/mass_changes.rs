@@ -10,10 +10,10 @@ use crate::api::{Actor, VersionsMode};
 use crate::clock::{HOUR, MINUTE, age, timestamp};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::runner::{Pace, Worker, postponed};
@@ -135,12 +135,12 @@ pub(in crate::node) fn exempting<T>(node: &Node, name: &BucketName, restore: imp
 }
 
 fn logged_at(node: &Node, index: u64) -> Result<Logged> {
-    let found = node.ledger.transaction_at(index).map_err(errors::ledger)?;
+    let found = node.ledger.transaction_at(index)?;
     found.ok_or_else(|| Error::new(Kind::NotFound, format!("the ledger has no transaction {index}")))
 }
 
 fn actors_of(node: &Node, records: &mut Records, logged: &Logged) -> Result<Vec<Actor>> {
-    let record = records.of(&node.attribution, logged).map_err(errors::ledger)?;
+    let record = records.of(&node.attribution, logged)?;
     Ok(record.map(|record| record.by.clone()).unwrap_or_default())
 }
 
@@ -270,7 +270,7 @@ fn examine(node: &Node, id: &str, deadline: Option<Instant>) -> Result<()> {
         }
         keys => keys?,
     };
-    let past = node.ledger.past(&id, &mut |_| flow(!must_stop())).map_err(errors::ledger)?.ok_or_else(postponed)?;
+    let past = node.ledger.past(&id, &mut |_| flow(!must_stop()))?.ok_or_else(postponed)?;
 
     // A restore may have begun since, and `past` may have its first changes.
     let watch = Watch { from, ..state_file::load(&file(node, name))? };
@@ -296,7 +296,7 @@ fn leave_to_home(node: &Node, name: &BucketName, id: BucketId, home: &str) -> Re
         }
         flow(is_recent)
     });
-    visited.map_err(errors::ledger)?;
+    visited?;
 
     change(node, name, |watch| {
         watch.from = watch.from.filter(|known| *known <= end).max(Some(from));
@@ -321,6 +321,6 @@ fn has_enough_changes(node: &Node, id: BucketId, from: Option<u64>, must_stop: &
         count += usize::from(logged.is_some());
         flow(count < THRESHOLD)
     });
-    visited.map_err(errors::ledger)?;
+    visited?;
     Ok(count >= THRESHOLD)
 }

@@ -10,7 +10,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::cluster::{Cluster, SHORT_PATIENCE};
 use crate::node::health::mass_changes;
-use crate::node::{Node, OpenBucket, Role, errors};
+use crate::node::{Node, OpenBucket, Role};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, only_if};
 use parking_lot::MutexGuard;
@@ -243,7 +243,7 @@ impl Node {
     fn record(&self, bucket: &OpenBucket) -> Result<()> {
         let recording = bucket.recording.lock();
         // If the bucket was closed in between, that synced it.
-        let synced = bucket.fs().map_or(Ok(()), |fs| fs.sync().map(drop).map_err(errors::fs));
+        let synced = bucket.fs().map_or(Ok(()), |fs| fs.sync().map(drop).map_err(Error::from));
         drop(recording);
 
         let sealed = self.seal_or_wait(SHORT_PATIENCE);

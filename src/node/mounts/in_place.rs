@@ -9,7 +9,7 @@ use super::mountpoint::{MountedThere, Place, mounted_at, our_mounts, real};
 use super::wanted::WantedMounts;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
-use crate::node::{Node, errors};
+use crate::node::Node;
 use crate::registry::{BucketConf, Registry};
 use std::path::{Path, PathBuf};
 use wizefs_fs::{Holder, clear_stale_mount, users_of};
@@ -161,7 +161,7 @@ impl Node {
             if registry.backing(&name).is_none_or(|folder| real(&folder) != place) {
                 continue;
             }
-            match clear_stale_mount(&place).map_err(errors::fs) {
+            match clear_stale_mount(&place).map_err(Error::from) {
                 Ok(false) => {}
                 Ok(true) => {
                     registry.clear_mountpoint(&name);

@@ -11,7 +11,7 @@ use crate::error::{Result, listed};
 use crate::name::BucketName;
 use crate::node::exclusions::{Excluder, Exclusions};
 use crate::node::files::foreign::Compared;
-use crate::node::{Foreign, Node, errors};
+use crate::node::{Foreign, Node};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, postponed};
 use parking_lot::Mutex;
@@ -90,7 +90,7 @@ impl Node {
             let Compared { folders, touched } = match foreign.touched_in(&exclusions, &folder)? {
                 // A check reports a folder that cannot be read.
                 Err(error) if error.is_of_one() => Compared::default(),
-                found => found.map_err(errors::fs)?,
+                found => found?,
             };
 
             let before = changed.len();

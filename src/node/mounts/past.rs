@@ -8,12 +8,12 @@ use crate::api::{self};
 use crate::config;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Caller;
 use crate::node::buckets::encryption::open_key;
 use crate::node::copies::Copies;
 use crate::node::past::{Asked, PastFs, PastTree, Pause, Pending, Scope, Top};
 use crate::node::versions::{Versions, unwatched};
-use crate::node::{Node, errors};
 use crate::registry::text_of;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -253,7 +253,7 @@ impl<'n> PastMounts<'n> {
     /// Unlock the past of a bucket that is not on this machine, until the node ends.
     pub(crate) fn unlock(&self, tree: &PastTree, passphrase: &api::Passphrase) -> Result<()> {
         let row = [crate::offsite::notes::KEY_FILES, &tree.id.0].concat();
-        let file = self.node.ledger.local(&row).map_err(errors::ledger)?;
+        let file = self.node.ledger.local(&row)?;
         let in_packs = || self.key_at(&tree.latest(self.node)?, passphrase);
         let key = match file.map(|file| open_key(&tree.name, &tree.id, &file, passphrase)) {
             // That copy may be damaged.
@@ -298,7 +298,7 @@ impl<'n> PastMounts<'n> {
         let fs = Arc::new(PastFs::new(node, tree, top)?);
         let wanted = request.mountpoint.as_deref();
         let default = node.root.mnt().join(&name);
-        let was_dead = clear_stale_mount(wanted.unwrap_or(&default)).map_err(errors::fs)?;
+        let was_dead = clear_stale_mount(wanted.unwrap_or(&default))?;
         let backing = node.registry.lock().backing(&bucket).unwrap_or_else(|| node.root.buckets());
         let place = mountpoint::prepare_with_default(&node.root, &bucket, &backing, wanted, &default)?;
         place.open(false)?;

@@ -44,7 +44,7 @@ impl WantedMounts<'_> {
         for name in name.map_or_else(|| self.node.bucket_names(), |name| vec![name.clone()]) {
             self.node.look_at_own_path(&name)?;
             if let Some(bypassed) = self.node.bypassed(&name) {
-                return Err(Error { kind: Kind::NotKept, message: bypassed.to_string(), hint: bypassed.hint });
+                return Err(Error { hint: bypassed.hint.clone(), ..Error::new(Kind::NotKept, bypassed.to_string()) });
             }
 
             let was_bypassed = self.node.with_mount(&name, |mounted| !mounted.bypassing.borrow().is_empty());

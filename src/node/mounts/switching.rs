@@ -6,7 +6,7 @@ use crate::name::BucketName;
 use crate::node::buckets::alone;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
-use crate::node::{Node, OpenBucket, errors};
+use crate::node::{Node, OpenBucket};
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 use wizefs_fs::AnyBucket;
@@ -60,7 +60,7 @@ impl Node {
             Ok((copies.sink_of(&conf)?, read_only))
         };
 
-        bucket.fs()?.record().map_err(errors::fs)?;
+        bucket.fs()?.record()?;
         let failure: Cell<Option<Error>> = Cell::new(None);
         let replaced = alone(bucket)?.replace_sink(&|| {
             next().map_err(|error| {
@@ -68,7 +68,7 @@ impl Node {
                 FsError::Interrupted
             })
         });
-        replaced.map_err(|error| failure.take().unwrap_or_else(|| errors::fs(error)))
+        replaced.map_err(|error| failure.take().unwrap_or_else(|| Error::from(error)))
     }
 
     /// Wait until the mount of a bucket has answered the requests that it has now. They may have been admitted before a switch.

@@ -1,8 +1,8 @@
 //! The entries of a folder at a moment, with the names that their owner knows.
 
 use super::PastTree;
-use crate::error::Result;
-use crate::node::{Node, errors};
+use crate::error::{Error, Result};
+use crate::node::Node;
 use wizefs_fs::cipher::{BucketKeys, SealedName, is_carrier};
 use wizefs_ledger::Entry;
 use wizefs_ledger::chain::Named;
@@ -69,7 +69,7 @@ impl<'a> Children<'a> {
     fn stored_page(&mut self) -> Result<Vec<Named>> {
         let Some((folder, from)) = self.rest.take() else { return Ok(Vec::new()) };
         let page = self.tree.past.children(&self.node.ledger, self.tree.end, &folder, &from, PAGE);
-        let page = page.map_err(errors::ledger)?;
+        let page = page?;
         // No name has the byte 0, so this is the first possible name after the last one.
         self.rest = page.get(PAGE - 1).map(|(last, _)| (folder, [last.as_slice(), &[1]].concat()));
         Ok(page)
@@ -79,8 +79,7 @@ impl<'a> Children<'a> {
 impl PastTree {
     /// The entry of a folder that has this name.
     pub(super) fn child(&self, node: &Node, folder: &DirectoryId, name: &[u8]) -> Result<Option<Child>> {
-        let stored =
-            |folder, name: &[u8]| self.past.child(&node.ledger, self.end, &folder, name).map_err(errors::ledger);
+        let stored = |folder, name: &[u8]| self.past.child(&node.ledger, self.end, &folder, name).map_err(Error::from);
         let (entry, stored_name) = match self.keys.as_ref().map(|keys| keys.seal_name(name)) {
             None => (stored(*folder, name)?, name.to_vec()),
             Some(SealedName::Short(short)) => (stored(*folder, short.as_bytes())?, short.into_bytes()),
@@ -106,7 +105,7 @@ impl PastTree {
         let Some(carrier) = entry.directory_id().filter(|_| is_carrier(&stored_name)) else {
             return Ok(keys.open_name(&stored_name).ok().map(|name| Child { name, stored_name, entry }));
         };
-        let inside = self.past.children(&node.ledger, end, &carrier, b"", PAGE).map_err(errors::ledger)?;
+        let inside = self.past.children(&node.ledger, end, &carrier, b"", PAGE)?;
         Ok(inside.into_iter().find_map(|(rest, entry)| {
             let name = keys.open_long_name(&stored_name, &rest).ok()?;
             Some(Child { name, stored_name: [&stored_name[..], b"/", &rest].concat(), entry })

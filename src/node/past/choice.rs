@@ -6,9 +6,9 @@ use super::{PastTree, put_in};
 use crate::api::{self, VersionsMode};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Caller;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::when::When;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -154,8 +154,8 @@ impl PastTree {
             let has_bytes = put_in(&self.id, logged).is_some_and(|put| !matches!(put.content.file(), Some((_, None))));
             if has_bytes
                 && !snapshots.is_partial(logged)?
-                && let Some(event) = self.past.events_at(ledger, index).map_err(errors::ledger)?.pop()
-                && let Some(path) = self.past.document_path(ledger, end, event.document).map_err(errors::ledger)?
+                && let Some(event) = self.past.events_at(ledger, index)?.pop()
+                && let Some(path) = self.past.document_path(ledger, end, event.document)?
                 && path.below(top).is_some()
                 && !documents.is_temporary(&path)?
                 && !exclusions.covers(path.as_bytes(), false)

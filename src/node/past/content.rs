@@ -6,7 +6,7 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{bucket_path, pasted};
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{Node, Recorded, errors};
+use crate::node::{Node, Recorded};
 use crate::peer::copying::Item;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::{BucketPath, Verified};
@@ -116,14 +116,14 @@ impl PastTree {
     ) -> Result<Verified> {
         let (size, blake3) = self.expect_content(found)?;
         let open_kept = || Versions::of(node).open(&self.id, size, &blake3);
-        let mut packs_error = match open_kept().and_then(|content| prepare(content).map_err(errors::fs)) {
+        let mut packs_error = match open_kept().and_then(|content| prepare(content).map_err(Error::from)) {
             Ok(content) => return Ok(content),
             Err(error) => error,
         };
         let present = self.present_path(node, found)?.map(|path| {
             let path = bucket_path(path.as_bytes())?;
             let content = node.stored_bucket(&self.name)?.fs()?.stored().open_for_parts(&path, size, &blake3);
-            content.and_then(&mut *prepare).map_err(errors::fs)
+            content.and_then(&mut *prepare).map_err(Error::from)
         });
         let present_error = match present {
             Some(Ok(content)) => return Ok(content),
@@ -132,7 +132,7 @@ impl PastTree {
         };
 
         if self.fetch(node, found)? {
-            match open_kept().and_then(|content| prepare(content).map_err(errors::fs)) {
+            match open_kept().and_then(|content| prepare(content).map_err(Error::from)) {
                 Ok(content) => return Ok(content),
                 Err(error) => packs_error = error,
             }
@@ -200,7 +200,7 @@ impl PastTree {
         let ledger = &node.ledger;
         let Some((_, blake3)) = found.entry.hashed().filter(|_| self.is_here(node)) else { return Ok(None) };
         let has_it = |path: &TreePath| -> Result<bool> {
-            let present = ledger.entry(&self.id, path).map_err(errors::ledger)?;
+            let present = ledger.entry(&self.id, path)?;
             Ok(present.as_ref().and_then(Entry::hashed) == found.entry.hashed())
         };
         if has_it(&found.stored_path)? {
@@ -209,11 +209,11 @@ impl PastTree {
 
         let now = self.newest_past(node)?;
         let own = self.logged(node, &found.entry.content_txid())?.and_then(|put| put.index);
-        let puts = now.puts_with_hash(ledger, &api::hex(&blake3)).map_err(errors::ledger)?;
+        let puts = now.puts_with_hash(ledger, &api::hex(&blake3))?;
 
         for index in own.into_iter().chain(puts.into_iter().rev().take(MOST_PUTS)) {
-            let Some(event) = now.events_at(ledger, index).map_err(errors::ledger)?.pop() else { continue };
-            let Some(path) = now.document_path(ledger, now.end(), event.document).map_err(errors::ledger)? else {
+            let Some(event) = now.events_at(ledger, index)?.pop() else { continue };
+            let Some(path) = now.document_path(ledger, now.end(), event.document)? else {
                 continue;
             };
             let path = self.after_pending_moves(node, path);

@@ -5,8 +5,8 @@
 
 use super::{PastFound, PastTree, is_unhashed};
 use crate::error::Result;
+use crate::node::Node;
 use crate::node::snapshots::Snapshot;
-use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Cause, Entry, TreePath, TxId};
@@ -95,7 +95,7 @@ impl PastTree {
     pub(crate) fn file_at(&self, node: &Node, path: &BucketPath, end: u64) -> Result<Option<PastFound>> {
         // With its suffix, the name may be too long.
         let Ok(stored_path) = self.stored_path(path) else { return Ok(None) };
-        let entry = self.past.entry(&node.ledger, end, &stored_path).map_err(errors::ledger)?;
+        let entry = self.past.entry(&node.ledger, end, &stored_path)?;
         Ok(entry.map(|entry| PastFound { stored_path, entry, was_open: false, end }))
     }
 
@@ -106,7 +106,7 @@ impl PastTree {
             databases.extend(database_of(&self.opened_path(path)));
             ControlFlow::Continue(())
         });
-        walked.map_err(errors::ledger)?;
+        walked?;
 
         let mut needed: Vec<(u64, TxId)> = Vec::new();
         for database in databases {

@@ -9,11 +9,11 @@ use super::documents::Documents;
 use super::special_names::{is_of_program, is_temporary};
 use super::{PastFound, PastTree};
 use crate::clock::{MINUTE, age};
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::node::Node;
 use crate::node::access::{Action, Disk};
 use crate::node::exclusions::Exclusions;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::who::Records;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::ControlFlow;
@@ -95,7 +95,7 @@ impl Search<'_> {
     fn add_removal(&mut self, removal: &Event) -> Result<()> {
         let (ledger, past) = (&self.node.ledger, &self.tree.past);
         if !self.directories.contains_key(&removal.directory) {
-            let below = past.path(ledger, self.tree.end, &removal.directory, b"-").map_err(errors::ledger)?;
+            let below = past.path(ledger, self.tree.end, &removal.directory, b"-")?;
             self.directories.insert(removal.directory, below.and_then(|below| Some(below.split()?.0)));
         }
         let directory = self.directories.get(&removal.directory).and_then(Option::as_ref);
@@ -109,7 +109,7 @@ impl Search<'_> {
         {
             return self.add(self.documents.path_now(end, &then)?, (end, then), Fate::Removed);
         }
-        match past.path(ledger, removal.index, &removal.directory, &removal.name).map_err(errors::ledger)? {
+        match past.path(ledger, removal.index, &removal.directory, &removal.name)? {
             Some(then) => self.add(now, (removal.index, then), Fate::Removed),
             None => Ok(()),
         }
@@ -139,7 +139,7 @@ impl Search<'_> {
             return Ok(());
         }
 
-        let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then).map_err(errors::ledger)? else {
+        let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then)? else {
             return Ok(());
         };
         let part_of = program.map(|folder| self.whole_of(folder, (&path, &then), end)).transpose()?;
@@ -174,9 +174,8 @@ impl Search<'_> {
     /// A journal that was deleted together with its database has the last commits. Any other one would corrupt it.
     fn add_journals(&mut self) -> Result<()> {
         let ledger = self.tree.ledger(self.node);
-        let time_at = |index: u64| -> Result<u64> {
-            Ok(ledger.transaction_at(index).map_err(errors::ledger)?.map_or(0, |logged| logged.time_us))
-        };
+        let time_at =
+            |index: u64| -> Result<u64> { Ok(ledger.transaction_at(index)?.map_or(0, |logged| logged.time_us)) };
 
         let mut databases: HashMap<TreePath, Vec<Deleted>> = HashMap::new();
         for file in self.last.values().chain(&self.earlier).filter(|_| !self.journals.is_empty()) {
@@ -230,14 +229,14 @@ impl Search<'_> {
         let Search { node, tree, .. } = *self;
         let mut program_of = |logged: Option<Logged>| -> Result<Option<String>> {
             let Some(logged) = logged else { return Ok(None) };
-            let record = self.records.of(&node.attribution, &logged).map_err(errors::ledger)?;
+            let record = self.records.of(&node.attribution, &logged)?;
             Ok(record.and_then(|record| record.by.first()?.program.clone()))
         };
 
         let remover = program_of(tree.transaction_at(node, index)?)?;
         let is_own = |name: &str| is_of_program(format!(".{}", name.split('-').next().unwrap_or(name)).as_bytes());
         let Some(remover) = remover.filter(|name| !is_own(name)) else { return Ok(false) };
-        let Some(entry) = tree.past.entry(&node.ledger, index, path).map_err(errors::ledger)? else { return Ok(false) };
+        let Some(entry) = tree.past.entry(&node.ledger, index, path)? else { return Ok(false) };
         Ok(program_of(tree.logged(node, &entry.content_txid())?)? != Some(remover))
     }
 
@@ -246,7 +245,7 @@ impl Search<'_> {
         let rest = now.as_bytes().len() - folder.as_bytes().len();
         let former = then.as_bytes().len().checked_sub(rest).and_then(|at| TreePath::new(&then.as_bytes()[..at]).ok());
         let id_at = |end: u64, path: &TreePath| {
-            let entry = self.tree.past.entry(&self.node.ledger, end, path).map_err(errors::ledger)?;
+            let entry = self.tree.past.entry(&self.node.ledger, end, path)?;
             Ok::<_, crate::error::Error>(entry.and_then(|entry| entry.directory_id()))
         };
 
@@ -262,7 +261,7 @@ impl Search<'_> {
         let (ledger, tree) = (&self.node.ledger, self.tree);
         let mut trashed: Vec<TreePath> = Vec::new();
 
-        for (name, _) in tree.past.children(ledger, tree.end, &tree.id, b"", usize::MAX).map_err(errors::ledger)? {
+        for (name, _) in tree.past.children(ledger, tree.end, &tree.id, b"", usize::MAX)? {
             let Some(trash) = TreePath::root().join(&name).filter(|path| self.documents.is_in_trash(path)) else {
                 continue;
             };
@@ -270,7 +269,7 @@ impl Search<'_> {
                 trashed.extend(entry.leaf().map(|_| path.clone()));
                 ControlFlow::Continue(())
             });
-            walked.map_err(errors::ledger)?;
+            walked?;
         }
         trashed.into_iter().try_for_each(|path| self.add(path.clone(), (tree.end, path), Fate::InTrash))
     }
@@ -309,7 +308,7 @@ impl PastTree {
             added = search.add_removal(&removal);
             if added.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        visited.map_err(errors::ledger).and(added)?;
+        visited.map_err(Error::from).and(added)?;
 
         search.add_journals()?;
         let mut files: Vec<Deleted> = search.last.into_values().chain(search.earlier).collect();
@@ -355,7 +354,7 @@ impl PastTree {
     /// The folders that were in a deleted one before it was emptied, by the stored paths that they would have now.
     pub(super) fn deleted_folders(&self, node: &Node, stored: &TreePath) -> Result<Vec<(TreePath, PastFound)>> {
         let Some((end, _)) = self.first_removal_in(node, stored)? else { return Ok(Vec::new()) };
-        let last = self.past.entries_of(&node.ledger, stored, 1).map_err(errors::ledger)?.pop();
+        let last = self.past.entries_of(&node.ledger, stored, 1)?.pop();
         let Some(top) = last.map(|last| last.path) else { return Ok(Vec::new()) };
 
         let mut folders: Vec<(TreePath, PastFound)> = Vec::new();
@@ -366,12 +365,12 @@ impl PastTree {
             }
             ControlFlow::Continue(())
         });
-        walked.map(|()| folders).map_err(errors::ledger)
+        Ok(walked.map(|()| folders)?)
     }
 
     /// If the last entry at a stored path was a folder, which is gone: the first of the removals that emptied it, with its place.
     pub(super) fn first_removal_in(&self, node: &Node, stored: &TreePath) -> Result<Option<(u64, TxId)>> {
-        let last = self.past.entries_of(&node.ledger, stored, 1).map_err(errors::ledger)?.pop();
+        let last = self.past.entries_of(&node.ledger, stored, 1)?.pop();
         let Some(last) = last.filter(|last| last.entry.is_directory() && last.until < self.past.end()) else {
             return Ok(None);
         };
@@ -387,7 +386,7 @@ impl PastTree {
     ) -> Result<Option<(u64, TxId)>> {
         let Some(mut first) = self.transaction_at(node, until)? else { return Ok(None) };
 
-        let earlier = self.past.transactions_near(&node.ledger, folder).map_err(errors::ledger)?;
+        let earlier = self.past.transactions_near(&node.ledger, folder)?;
         for index in earlier.range(..until).rev() {
             let Some(logged) = self.transaction_at(node, *index)? else { break };
             let op = logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));

@@ -8,9 +8,9 @@ use super::{PastTree, is_foreign, is_unhashed, join, kind_name, mode_of};
 use crate::api::{self, DiffChange};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
+use crate::node::Node;
 use crate::node::access::Action;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::{Node, errors};
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
@@ -160,7 +160,7 @@ impl Diff {
     fn find_saved_moves(&self, node: &Node, findings: &mut Findings) -> Result<()> {
         let document = |tree: &PastTree, path: &TreePath| -> Result<Option<u64>> {
             let stored = tree.stored_path(&bucket_path(path.as_bytes())?)?;
-            tree.past.document(&node.ledger, tree.end, &stored).map_err(errors::ledger)
+            tree.past.document(&node.ledger, tree.end, &stored).map_err(Error::from)
         };
 
         let mut left: HashMap<u64, (TreePath, Entry)> = HashMap::new();

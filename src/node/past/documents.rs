@@ -2,8 +2,7 @@
 
 use super::special_names::{VIM_PROBE, database_of, is_in_trash, is_temporary, last_name};
 use crate::api::{self, EventKind as Shown};
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::node::files::ledger_paths::opened;
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::{BucketKeys, opened_size};
@@ -52,7 +51,7 @@ impl<'a> Documents<'a> {
             return Ok(false);
         }
 
-        Ok(match self.past.entries_of(self.ledger, stored, 1).map_err(errors::ledger)?.pop() {
+        Ok(match self.past.entries_of(self.ledger, stored, 1)?.pop() {
             Some(last) if last.entry.is_directory() => false,
             Some(last) if is_probe => self.is_empty(&last.entry),
             _ => true,
@@ -71,20 +70,20 @@ impl<'a> Documents<'a> {
         let Some(Ok(database)) = database_of(opened.as_bytes()).map(BucketPath::new) else { return Ok(None) };
         let Ok(database) = super::stored_path(self.keys, &database) else { return Ok(None) };
 
-        let last = self.past.entries_of(self.ledger, &database, 1).map_err(errors::ledger)?.pop();
+        let last = self.past.entries_of(self.ledger, &database, 1)?.pop();
         Ok(last.is_some_and(|last| !last.entry.is_directory()).then_some(database))
     }
 
     /// If a removed document had only been renamed to a temporary name, and no file has taken its place: the position and the path
     /// at which it last had its own name.
     pub(super) fn before_backup(&self, removal: &Event) -> Result<Option<(u64, TreePath)>> {
-        let rename = self.past.last_event(self.ledger, removal.document, removal.index).map_err(errors::ledger)?;
+        let rename = self.past.last_event(self.ledger, removal.document, removal.index)?;
         let Some(rename) = rename.filter(|event| event.kind == EventKind::Moved) else { return Ok(None) };
-        let path = self.past.document_path(self.ledger, rename.index, removal.document).map_err(errors::ledger)?;
+        let path = self.past.document_path(self.ledger, rename.index, removal.document)?;
         let Some(path) = path else { return Ok(None) };
 
         let now = self.path_now(rename.index, &path)?;
-        let last = self.past.entries_of(self.ledger, &now, 1).map_err(errors::ledger)?.pop();
+        let last = self.past.entries_of(self.ledger, &now, 1)?.pop();
         let is_left_empty = last.is_some_and(|last| last.until == rename.index);
         Ok((is_left_empty && !self.is_temporary(&now)?).then_some((rename.index, path)))
     }
@@ -94,13 +93,13 @@ impl<'a> Documents<'a> {
     pub(crate) fn heir(&self, document: u64, events: &[Event]) -> Result<Option<(u64, u64)>> {
         let (ledger, past) = (self.ledger, self.past);
         for event in events {
-            let logged = ledger.transaction_at(event.index).map_err(errors::ledger)?;
+            let logged = ledger.transaction_at(event.index)?;
             let put = logged.as_ref().and_then(|logged| super::put_in(&past.bucket(), logged));
             let Some((1.., Some(blake3))) = put.and_then(|put| put.content.file()) else { continue };
 
-            let puts = past.puts_with_hash(ledger, &api::hex(&blake3)).map_err(errors::ledger)?;
+            let puts = past.puts_with_hash(ledger, &api::hex(&blake3))?;
             for index in puts.range(event.index + 1..).take(MAX_COPIES) {
-                let Some(copy) = past.events_at(ledger, *index).map_err(errors::ledger)?.pop() else { continue };
+                let Some(copy) = past.events_at(ledger, *index)?.pop() else { continue };
                 if copy.document != document && self.has_had_place(document, events, &copy)? {
                     return Ok(Some((event.index, copy.document)));
                 }
@@ -111,19 +110,17 @@ impl<'a> Documents<'a> {
 
     /// Whether a document with these events was at the place of another one's first event before.
     fn has_had_place(&self, document: u64, events: &[Event], other: &Event) -> Result<bool> {
-        let first = self.past.events(self.ledger, other.document, u64::MAX, usize::MAX).map_err(errors::ledger)?;
+        let first = self.past.events(self.ledger, other.document, u64::MAX, usize::MAX)?;
         let Some(first) = first.into_iter().rfind(|event| event.kind != EventKind::Temporary) else { return Ok(false) };
         if first.index < other.index || events.iter().all(|event| event.name != first.name) {
             return Ok(false);
         }
 
-        let path =
-            self.past.path(self.ledger, self.past.end(), &first.directory, &first.name).map_err(errors::ledger)?;
+        let path = self.past.path(self.ledger, self.past.end(), &first.directory, &first.name)?;
         let Some(path) = path else { return Ok(false) };
-        let then =
-            self.past.path(self.ledger, first.index + 1, &first.directory, &first.name).map_err(errors::ledger)?;
+        let then = self.past.path(self.ledger, first.index + 1, &first.directory, &first.name)?;
         for path in then.into_iter().chain([path]) {
-            if self.past.documents_ever_at(self.ledger, &path).map_err(errors::ledger)?.contains(&document) {
+            if self.past.documents_ever_at(self.ledger, &path)?.contains(&document) {
                 return Ok(true);
             }
         }
@@ -134,13 +131,13 @@ impl<'a> Documents<'a> {
     pub(super) fn namesake(&self, end: u64, path: &TreePath) -> Result<Option<TreePath>> {
         let Some((above, _)) = path.split() else { return Ok(None) };
         match self.entry(end, &above)?.as_ref().and_then(Entry::directory_id) {
-            Some(directory) => self.past.namesake(self.ledger, &directory).map_err(errors::ledger),
+            Some(directory) => self.past.namesake(self.ledger, &directory).map_err(Error::from),
             None => Ok(None),
         }
     }
 
     fn entry(&self, end: u64, path: &TreePath) -> Result<Option<Entry>> {
-        self.past.entry(self.ledger, end, path).map_err(errors::ledger)
+        Ok(self.past.entry(self.ledger, end, path)?)
     }
 
     /// What a path of the position `end` is called now that the folders above it may have other names.
@@ -149,7 +146,7 @@ impl<'a> Documents<'a> {
         let Some(directory) = self.entry(end, &above)?.as_ref().and_then(Entry::directory_id) else {
             return Ok(path.clone());
         };
-        let now = self.past.path(self.ledger, self.past.end(), &directory, name).map_err(errors::ledger)?;
+        let now = self.past.path(self.ledger, self.past.end(), &directory, name)?;
         Ok(now.unwrap_or_else(|| path.clone()))
     }
 
@@ -189,7 +186,7 @@ impl<'a> Documents<'a> {
         let mut last: Option<Logged> = None;
         for item in std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0)) {
             let Some(entry) = self.entry(end, &item)? else { continue };
-            let logged = self.ledger.transaction(&entry.txid).map_err(errors::ledger)?;
+            let logged = self.ledger.transaction(&entry.txid)?;
             if logged.as_ref().map(|it| it.index) > last.as_ref().map(|it| it.index) {
                 last = logged;
             }
@@ -213,7 +210,7 @@ impl<'a> Documents<'a> {
         let Some((above, name)) = now.split().filter(|_| self.is_in_trash(&now)) else { return Ok(Some(now)) };
 
         // A folder above it has gone into the trash since.
-        let Some(folder) = self.past.entries_of(self.ledger, &above, 1).map_err(errors::ledger)?.pop() else {
+        let Some(folder) = self.past.entries_of(self.ledger, &above, 1)?.pop() else {
             return Ok(None);
         };
         Ok(self.home_within(steps, folder.until, &folder.path)?.and_then(|home| home.join(name)))
@@ -221,17 +218,17 @@ impl<'a> Documents<'a> {
 
     /// Whether any transaction is about a path, or it is there now.
     pub(crate) fn is_known(&self, path: &TreePath) -> Result<bool> {
-        Ok(path.is_root() || !self.past.entries_of(self.ledger, path, 1).map_err(errors::ledger)?.is_empty())
+        Ok(path.is_root() || !self.past.entries_of(self.ledger, path, 1)?.is_empty())
     }
 
     /// The last event of a document, with the last position at which it was in the tree, and its path then.
     pub(super) fn last_place(&self, document: u64) -> Result<Option<(Event, u64, TreePath)>> {
         let now = self.past.end();
-        let Some(last) = self.past.last_event(self.ledger, document, now).map_err(errors::ledger)? else {
+        let Some(last) = self.past.last_event(self.ledger, document, now)? else {
             return Ok(None);
         };
         let end = if last.kind == EventKind::Removed { last.index } else { now };
-        let path = self.past.path(self.ledger, end, &last.directory, &last.name).map_err(errors::ledger)?;
+        let path = self.past.path(self.ledger, end, &last.directory, &last.name)?;
         Ok(path.map(|path| (last, end, path)))
     }
 
@@ -245,7 +242,7 @@ impl<'a> Documents<'a> {
         // An editor has left its old file as a backup.
         if self.is_temporary(&now_path)?
             && last.kind == EventKind::Moved
-            && let Some(before) = self.past.document_path(self.ledger, last.index, document).map_err(errors::ledger)?
+            && let Some(before) = self.past.document_path(self.ledger, last.index, document)?
         {
             places.extend(self.home(last.index, &before)?);
         }
@@ -254,7 +251,7 @@ impl<'a> Documents<'a> {
 
     /// What a final change means to a person. `None` if it is about a folder and says it all.
     pub(crate) fn event(&self, index: u64, change: &FileBody) -> Result<Option<api::DocumentEvent>> {
-        let mut events = self.past.events_at(self.ledger, index).map_err(errors::ledger)?;
+        let mut events = self.past.events_at(self.ledger, index)?;
         events.sort_by_key(|event| event.kind == EventKind::Removed);
         let event = events.first();
 

@@ -5,11 +5,11 @@ use super::{Visibility, keys_of, moment, put_in, stored_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, pasted};
 use crate::node::Foreign;
+use crate::node::Node;
 use crate::node::access::{Action, Caller};
 use crate::node::chain::marks::Marks;
 use crate::node::snapshots::Snapshots;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{BucketId, Cause, Content, Entry, Ledger, Logged, Past, Put, TreePath, TxId};
@@ -62,13 +62,13 @@ pub(super) fn visit_versions(
     let id =
         moment::lifetimes(&node.ledger, caller, name)?.pop().expect("invariant: a name has at least one bucket").id;
     let stored = stored_path(keys_of(node, name, &id)?.as_deref(), path)?;
-    let present = if path.is_root() { None } else { node.ledger.entry(&id, &stored).map_err(errors::ledger)? };
+    let present = if path.is_root() { None } else { node.ledger.entry(&id, &stored)? };
     if path.is_root() || present.as_ref().is_some_and(Entry::is_directory) {
         let folder = format!("{name}/{path}");
         let error = Error::new(Kind::NotAFile, format!("{folder} is a folder, and only files have versions"));
         return Err(error.hint(format!("wizefs diff {} 1d shows what has changed in the last day", pasted(&folder))));
     }
-    let is_deleted = node.ledger.bucket(&id).map_err(errors::ledger)?.is_none_or(|bucket| bucket.record.closed);
+    let is_deleted = node.ledger.bucket(&id)?.is_none_or(|bucket| bucket.record.closed);
     let present = present.filter(|_| !is_deleted && !has_unkept_edit).map(|entry| entry.content_txid());
     let from = if node.may_show_pending()? { None } else { node.ledger.size().checked_sub(1) };
     let text = format!("no version of {name}/{path} is recorded");
@@ -96,7 +96,7 @@ pub(super) fn visit_versions(
             }
         }
     }
-    node.ledger.visit_saves(&id, &stored, from, &mut |logged| step(logged, None)).map_err(errors::ledger)?;
+    node.ledger.visit_saves(&id, &stored, from, &mut |logged| step(logged, None))?;
     outcome.map(drop)
 }
 
@@ -110,14 +110,14 @@ fn puts_by_name(node: &Node, past: &Past, stored: &TreePath) -> Result<Vec<(TxId
     let mut entries: Vec<(Entry, Option<TxId>)> = Vec::new();
     let (mut end, mut left_at) = (past.end(), None);
     for _ in 0..MOST {
-        entries.extend(past.entry(ledger, end, stored).map_err(errors::ledger)?.map(|entry| (entry, left_at)));
-        let change = ledger.last_change_before(&past.bucket(), stored, end).map_err(errors::ledger)?;
+        entries.extend(past.entry(ledger, end, stored)?.map(|entry| (entry, left_at)));
+        let change = ledger.last_change_before(&past.bucket(), stored, end)?;
         let Some(Logged { index: Some(index), txid, .. }) = change else { break };
         (end, left_at) = (index, Some(txid));
     }
 
     let documents = Documents::new(ledger, past, None);
-    for held in past.entries_of(ledger, stored, MOST).map_err(errors::ledger)? {
+    for held in past.entries_of(ledger, stored, MOST)? {
         if held.path != *stored && documents.path_now(held.until, &held.path)? == *stored {
             entries.push((held.entry, None));
         }
@@ -145,8 +145,7 @@ fn version_in(
         logged.transaction.as_ref().and_then(|it| it.file()).is_some_and(|file| file.cause == Cause::Foreign);
     let is_damaged =
         is_foreign && Marks::of(&node.ledger, id).provenance(put.content.file().and_then(|file| file.1))?.is_damaged;
-    let positioned =
-        if logged.index.is_none() { ledger.transaction(&logged.txid).map_err(errors::ledger)? } else { None };
+    let positioned = if logged.index.is_none() { ledger.transaction(&logged.txid)? } else { None };
     Ok(Some(Version {
         is_damaged,
         is_partial: Snapshots::in_ledger(node, ledger, id).is_partial(positioned.as_ref().unwrap_or(&logged))?,

@@ -2,7 +2,7 @@
 
 use super::PastTree;
 use crate::error::Result;
-use crate::node::{Node, errors};
+use crate::node::Node;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::TreePath;
 
@@ -41,21 +41,19 @@ impl PastTree {
     fn earlier_path(&self, node: &Node, path: &BucketPath) -> Result<Option<TreePath>> {
         let ledger = &node.ledger;
         let asked = self.stored_path(path)?;
-        let Some(last) = self.past.entries_of(ledger, &asked, 1).map_err(errors::ledger)?.pop() else {
+        let Some(last) = self.past.entries_of(ledger, &asked, 1)?.pop() else {
             return Ok(None);
         };
 
         let former = match last.entry.directory_id() {
             Some(directory) => self.past.directory_path(ledger, self.end, &directory),
-            None => match self.past.document(ledger, last.until, &last.path).map_err(errors::ledger)? {
+            None => match self.past.document(ledger, last.until, &last.path)? {
                 Some(document) => self.past.document_path(ledger, self.end, document),
                 None => Ok(None),
             },
         };
         // What was in the trash counts as deleted.
-        Ok(former
-            .map_err(errors::ledger)?
-            .filter(|former| *former != asked && !self.documents(node).is_in_trash(former)))
+        Ok(former?.filter(|former| *former != asked && !self.documents(node).is_in_trash(former)))
     }
 
     /// The same tree, in which `path` and all below it are found under their former names.

@@ -7,9 +7,9 @@ pub(super) use access::Admitted;
 use super::PastTree;
 use crate::clock::{DAY, HOUR, age};
 use crate::error::Result;
+use crate::node::Node;
 use crate::node::snapshots::{Snapshot, Snapshots};
 use crate::node::versions::{Period, Versions};
-use crate::node::{Node, errors};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use wizefs_ledger::Past;
@@ -77,7 +77,7 @@ impl<'a> Dates<'a> {
     }
 
     fn last_until(&self, time_us: u64) -> Result<Option<Snapshot>> {
-        let Some(end) = self.past.end_at_time(&self.node.ledger, time_us).map_err(errors::ledger)? else {
+        let Some(end) = self.past.end_at_time(&self.node.ledger, time_us)? else {
             return Ok(None);
         };
         let (mut last, mut next) = (None, self.snapshots.from(end)?);

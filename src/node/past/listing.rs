@@ -8,7 +8,7 @@ use crate::api::{self, EntryState};
 use crate::error::{Error, Kind, Result};
 use crate::node::access::Action;
 use crate::node::files::order::Key;
-use crate::node::{ListQuery, Node, Order, errors};
+use crate::node::{ListQuery, Node, Order};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use wizefs_fs::BucketPath;
@@ -80,7 +80,7 @@ impl PastTree {
             return Err(Error::new(Kind::NotAFile, format!("{}/{path} is not a folder", self.name)));
         }
         let mut deleted = Vec::new();
-        for removed in self.past.removed(&node.ledger, &top.stored_path).map_err(errors::ledger)? {
+        for removed in self.past.removed(&node.ledger, &top.stored_path)? {
             deleted.extend(self.deleted_child(node, removed)?.map(|found| (self.key_of(&found.0, order), found)));
         }
         order.arrange(&mut deleted);
@@ -180,7 +180,7 @@ impl PastTree {
                 let was_moved = is_carrier(&name) && logged.as_ref().and_then(removed_path).is_none();
                 return Ok((!was_moved).then_some((child, index)));
             }
-            let Some(earlier) = self.past.last_before(&node.ledger, index).map_err(errors::ledger)? else { break };
+            let Some(earlier) = self.past.last_before(&node.ledger, index)? else { break };
             index = earlier;
         }
         Ok(None)

@@ -6,11 +6,11 @@ use crate::api::time_of;
 use crate::clock::MINUTE;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Caller;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::snapshots::{Record, Snapshots};
 use crate::node::versions::{Versions, unwatched};
-use crate::node::{Node, errors};
 use crate::when::When;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -93,12 +93,12 @@ pub(super) fn locate(
 
 /// The ledger, with positions for its pending transactions if those cannot become final.
 pub(crate) fn ledger_with_pending(node: &Node) -> Result<Arc<Ledger>> {
-    let preview = if node.is_stalled() { node.ledger.preview().map_err(errors::ledger)? } else { None };
+    let preview = if node.is_stalled() { node.ledger.preview()? } else { None };
     Ok(preview.unwrap_or_else(|| Arc::clone(&node.ledger)))
 }
 
 fn is_pending(node: &Node, digits: &str) -> Result<bool> {
-    let found = node.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
+    let found = node.ledger.transactions_beginning(digits)?;
     Ok(found.iter().any(|logged| logged.index.is_none()))
 }
 
@@ -115,7 +115,7 @@ fn microseconds(time: jiff::Timestamp) -> u64 {
 /// Whether the tree of a time may still get changes that were not recorded when it was found.
 fn may_lack_changes(node: &Node, tree: &PastTree, time_us: u64) -> Result<bool> {
     // Those can only follow the last one.
-    let last = tree.past.last_before(&node.ledger, tree.past.end()).map_err(errors::ledger)?;
+    let last = tree.past.last_before(&node.ledger, tree.past.end())?;
     let is_newest = last < Some(tree.end);
     // Only the next snapshot knows which files were being written then.
     let is_unknown = match tree.snapshots(node).latest()? {
@@ -160,7 +160,7 @@ pub(crate) fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
 
 /// Every bucket that had this name and that the caller may see, and the one that had it last at the end. There is at least one.
 pub(super) fn lifetimes(ledger: &Ledger, caller: &Caller, name: &BucketName) -> Result<Vec<Lifetime>> {
-    let mut all = ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+    let mut all = ledger.buckets_ever_named(name.as_str())?;
     let may_be_mail = caller.is_kept_from_mail() && crate::node::buckets::conf::has_mail_name(name);
     let sees_deleted = caller.sees_deleted_buckets() && !may_be_mail;
     all.retain(|lifetime| lifetime.deleted.is_none() || sees_deleted);
@@ -232,7 +232,7 @@ impl Search<'_, '_> {
     }
 
     fn after_block(&mut self, height: u64) -> Result<PastTree> {
-        let Some(Block { header, .. }) = self.node.ledger.block(height).map_err(errors::ledger)? else {
+        let Some(Block { header, .. }) = self.node.ledger.block(height)? else {
             let newest = self.node.ledger.tip().header.height;
             let error = Error::new(Kind::Usage, format!("block {height} is in the future: the newest is {newest}"));
             return Err(error.hint("a number is a block; write a date as 2026-03-31, and a span as 2h or 3d"));
@@ -276,16 +276,14 @@ impl Search<'_, '_> {
         let latest_us = api::now_us().saturating_add(MINUTE.as_secs() * 1_000_000);
         // The clock may have been ahead when the bucket was created. Its changes decide then.
         let past = self.bucket(|index| {
-            let Some(logged) = ledger.transaction_at(index).map_err(errors::ledger)? else { return Ok(false) };
+            let Some(logged) = ledger.transaction_at(index)? else { return Ok(false) };
             Ok(logged.time_us <= time_us || logged.time_us > latest_us)
         })?;
-        let Some(end) = past.end_at_time(ledger, time_us).map_err(errors::ledger)? else {
-            return Err(
-                self.before(&ledger.transaction(&past.bucket()).map_err(errors::ledger)?.ok_or_else(|| lacking(0))?)
-            );
+        let Some(end) = past.end_at_time(ledger, time_us)? else {
+            return Err(self.before(&ledger.transaction(&past.bucket())?.ok_or_else(|| lacking(0))?));
         };
 
-        let jump = past.clock_jump_near(ledger, time_us).map_err(errors::ledger)?;
+        let jump = past.clock_jump_near(ledger, time_us)?;
         let mut tree = self.tree_until(past, end - 1, time_us)?;
         tree.moment.clock_jump =
             jump.map(|jump| api::ClockJump { from: time_of(jump.from_us), to: time_of(jump.to_us) });
@@ -294,7 +292,7 @@ impl Search<'_, '_> {
 
     /// Whether a time means the tree at a position.
     fn reads_back(&self, past: &Past, time_us: u64, end: u64) -> Result<bool> {
-        match past.end_at_time(&self.node.ledger, time_us).map_err(errors::ledger)? {
+        match past.end_at_time(&self.node.ledger, time_us)? {
             Some(meant) => Ok(self.last_before(past, meant)? == self.last_before(past, end)?),
             None => Ok(false),
         }
@@ -302,7 +300,7 @@ impl Search<'_, '_> {
 
     /// The transaction that begins with these digits, and its index.
     fn final_transaction(&self, digits: &str) -> Result<(u64, Logged)> {
-        let mut found = self.ledger.transactions_beginning(digits).map_err(errors::ledger)?;
+        let mut found = self.ledger.transactions_beginning(digits)?;
         if found.len() > 1 {
             let error = Error::new(Kind::Usage, format!("{digits} is ambiguous: several transactions begin with it"));
             return Err(error.hint("give more digits; --json prints all of them"));
@@ -338,7 +336,7 @@ impl Search<'_, '_> {
 
     /// The index of the deletion because of which a bucket is gone at the moment.
     fn deletion_in_force(&self, lifetime: &Lifetime, is_done: &impl Fn(u64) -> Result<bool>) -> Result<Option<u64>> {
-        for absence in self.ledger.absences(&lifetime.id).map_err(errors::ledger)? {
+        for absence in self.ledger.absences(&lifetime.id)? {
             if is_done(absence.start)? && !is_done(absence.end)? {
                 return Ok(Some(absence.start));
             }
@@ -356,7 +354,7 @@ impl Search<'_, '_> {
             true => ControlFlow::Break(()),
             false => progress(api::Progress { files: done, bytes: 0 }),
         };
-        let past = ledger.past(id, &mut report).map_err(errors::ledger)?;
+        let past = ledger.past(id, &mut report)?;
         past.ok_or_else(|| Error::new(Kind::Stopping, "reading the history was interrupted"))
     }
 
@@ -409,7 +407,7 @@ impl Search<'_, '_> {
             moment.snapshot = Some(snapshot);
         }
 
-        if let Some(last) = past.last_before(&self.node.ledger, end).map_err(errors::ledger)? {
+        if let Some(last) = past.last_before(&self.node.ledger, end)? {
             moment.block_time = self.node.deviating_block_time(&self.logged(last)?)?;
         }
 
@@ -433,15 +431,15 @@ impl Search<'_, '_> {
 
     /// The index of the bucket's last transaction before a position that is after its creation.
     fn last_before(&self, past: &Past, end: u64) -> Result<u64> {
-        past.last_before(&self.node.ledger, end).map_err(errors::ledger)?.ok_or_else(|| lacking(end))
+        past.last_before(&self.node.ledger, end)?.ok_or_else(|| lacking(end))
     }
 
     fn logged(&self, index: u64) -> Result<Logged> {
-        self.ledger.transaction_at(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
+        self.ledger.transaction_at(index)?.ok_or_else(|| lacking(index))
     }
 
     fn block_of(&self, index: u64) -> Result<Block> {
-        self.ledger.block_of(index).map_err(errors::ledger)?.ok_or_else(|| lacking(index))
+        self.ledger.block_of(index)?.ok_or_else(|| lacking(index))
     }
 }
 

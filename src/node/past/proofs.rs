@@ -3,10 +3,10 @@
 use super::{PastFound, PastTree, is_unhashed};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::access::Action;
 use crate::node::chain::proofs::{ProofRequest, Subject, check_range, unproven};
 use crate::node::cluster::Cluster;
-use crate::node::{Node, errors};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Entry, LedgerError, StateProof, Transaction, TreePath, TxId};
 
@@ -104,9 +104,9 @@ impl<'a> PastProof<'a> {
         let wanted = found.map(|found| &found.entry);
         let before = moment.block.checked_sub(1).filter(|_| moment.is_within_block);
         for height in std::iter::once(moment.block).chain(before) {
-            let Some(block) = node.ledger.block(height).map_err(errors::ledger)? else { continue };
+            let Some(block) = node.ledger.block(height)? else { continue };
             let end = block.header.log_size;
-            if !is_same(tree.past.entry(&node.ledger, end, stored).map_err(errors::ledger)?.as_ref(), wanted) {
+            if !is_same(tree.past.entry(&node.ledger, end, stored)?.as_ref(), wanted) {
                 continue;
             }
             let state = self.state_after(stored, height)?;
@@ -143,13 +143,13 @@ impl<'a> PastProof<'a> {
         let PastProof { node, tree, .. } = *self;
         let mut before = if tree.past.may_hide_files(end) { 0 } else { end };
         // A later removal of a folder above it names the path too.
-        while let Some(logged) = node.ledger.last_change_before(&tree.id, stored, before).map_err(errors::ledger)? {
+        while let Some(logged) = node.ledger.last_change_before(&tree.id, stored, before)? {
             let file = logged.transaction.as_ref().and_then(Transaction::file);
             let Some(index) = logged.index.filter(|_| file.is_some_and(|file| file.op.takes_away(stored))) else {
                 break;
             };
             let was_there = |end| tree.past.entry(&node.ledger, end, stored).map(|entry| entry.is_some());
-            if was_there(index).map_err(errors::ledger)? {
+            if was_there(index)? {
                 return Ok(matches!(was_there(index + 1), Ok(false)).then_some(logged.txid));
             }
             before = index;

@@ -24,6 +24,7 @@ use super::{PastFound, PastTree, Scope, is_unhashed};
 use crate::api::{self, RestoreLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketName, is_below};
+use crate::node::Node;
 use crate::node::OpenBucket;
 use crate::node::access::{Action, Caller, Disk};
 use crate::node::copies::Copies;
@@ -33,7 +34,6 @@ use crate::node::files::replaced::Replaced;
 use crate::node::health::mass_changes;
 use crate::node::snapshots::{self, RightsAt, Sources};
 use crate::node::versions::{Protection, Versions};
-use crate::node::{Node, errors};
 use compare::Place;
 use footprint::{Footprint, Selection};
 use plan::Plan;
@@ -176,7 +176,7 @@ impl Restore<'_> {
         let now = PastTree::at(node, self.caller, (name, self.scope(bucket)), "now", progress)?;
 
         let fs = bucket.fs()?;
-        let files = Restoring::of(&fs).map_err(|error| errors::cannot("restore", name, self.path, error))?;
+        let files = Restoring::of(&fs).map_err(|error| Error::cannot("restore", name, self.path, error))?;
         let footprint = self.footprint((&then, &now), (&fs.stored(), &files))?;
         let mut beside = footprint.iter().flat_map(|footprint| &footprint.beside);
         let path = match self.path.split_last() {
@@ -234,7 +234,7 @@ impl Restore<'_> {
             return Footprint::of(node, account, then, now).map(Some);
         }
         if let Some(mark) = query.undo {
-            let top_folder = files.metadata(&BucketPath::ROOT).map_err(errors::fs)?;
+            let top_folder = files.metadata(&BucketPath::ROOT)?;
             return Footprint::of_restore(node, (then, now), (api::Beginning::of(mark), path), &top_folder).map(Some);
         }
         if !query.deleted {
@@ -535,7 +535,7 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
     let mut sorted: Vec<_> = problems.iter().collect();
     sorted.sort_by_key(|(_, error)| api::Skipped::rank(error.kind));
     let named: Vec<_> = sorted.iter().map(|(path, error)| format!("{path}: {error}")).collect();
-    Err(Error { kind: first.kind, message: format!("nothing was restored: {}", crate::error::listed(&named)), hint })
+    Err(Error { hint, ..Error::new(first.kind, format!("nothing was restored: {}", crate::error::listed(&named))) })
 }
 
 /// Why the content of a file cannot be read on this machine.

@@ -4,9 +4,9 @@ use super::{PastTree, Pending, Scope};
 use crate::api::{NoteRecord, log_line};
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::{Action, Caller};
 use crate::node::versions::unwatched;
-use crate::node::{Node, errors};
 use std::collections::HashMap;
 use wizefs_ledger::{Body, BucketId, Logged, TreePath};
 
@@ -66,7 +66,7 @@ impl Visibility {
     }
 
     fn newest_tree(&self, node: &Node, id: &BucketId) -> Result<Option<PastTree>> {
-        let Some(bucket) = node.ledger.bucket(id).map_err(errors::ledger)? else { return Ok(None) };
+        let Some(bucket) = node.ledger.bucket(id)? else { return Ok(None) };
         let name = BucketName::new(bucket.record.name.as_str())?;
         if !self.caller.can_read(node, &name) || !super::moment::is_here(node, &name, id) || bucket.record.closed {
             return Ok(None);

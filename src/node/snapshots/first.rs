@@ -3,13 +3,13 @@
 use super::{Record, Snapshots};
 use crate::api::{MountState, VersionsMode};
 use crate::clock::MINUTE;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::name::{BucketKind, BucketName};
+use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::buckets::identity::Backing;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker};
 
@@ -19,7 +19,7 @@ pub(crate) static FIRST_SNAPSHOTS: Worker<Node> = Worker {
     pace: Pace { rest: MINUTE..=MINUTE, ..Pace::every(MINUTE) },
     backoff: |_| MINUTE..=60 * MINUTE,
     due: |node, _| Ok(due(node)),
-    run: |node, name| node.bucket(&BucketName::new(name)?)?.fs()?.snapshot().map_err(errors::fs),
+    run: |node, name| node.bucket(&BucketName::new(name)?)?.fs()?.snapshot().map_err(Error::from),
     problem: |name, error| {
         Problem::task_failed("snapshots", &format!("cannot take the first snapshot of {name}"), error)
     },

@@ -2,7 +2,6 @@
 
 use super::{Snapshot, Snapshots};
 use crate::error::Result;
-use crate::node::errors;
 use crate::who::Records;
 use std::ops::ControlFlow;
 use wizefs_ledger::{Cause, FileOp, Order, TreePath};
@@ -128,7 +127,7 @@ impl Snapshots<'_> {
                 Cause::Put | Cause::Import => true,
                 // Folders and renames always have this cause.
                 Cause::Mount => {
-                    let record = records.of(&self.node.attribution, logged).map_err(errors::ledger)?;
+                    let record = records.of(&self.node.attribution, logged)?;
                     record.is_some_and(|record| record.by.iter().all(|actor| actor.via != "mount"))
                 }
                 _ => false,

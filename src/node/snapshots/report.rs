@@ -5,10 +5,10 @@ use crate::api::{self, BucketStatus, VersionsMode};
 use crate::clock::MINUTE;
 use crate::error::Result;
 use crate::name::{BucketKind, BucketName, bucket_path};
+use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
 use crate::node::versions::Versions;
-use crate::node::{Node, errors};
 use crate::problem::Action;
 use crate::problem::{Code, Problem};
 use crate::registry::BucketConf;
@@ -51,7 +51,7 @@ impl Snapshots<'_> {
 
     /// An archive has no owners, ACLs or hard links, so its snapshots have no manifest.
     pub(in crate::node) fn is_archive(&self) -> Result<bool> {
-        let bucket = self.node.ledger.bucket(&self.bucket).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(&self.bucket)?;
         let is_folder = |kind| matches!(kind, wizefs_ledger::BucketKind::Loopback | wizefs_ledger::BucketKind::Sealed);
         Ok(bucket.is_some_and(|bucket| !is_folder(bucket.record.kind)))
     }
@@ -155,7 +155,7 @@ pub(crate) fn delaying_files(node: &Node, name: &BucketName) -> Result<Vec<api::
     let Some(bucket) = open else { return Ok(Vec::new()) };
     let Some(fs) = bucket.fs_at_once() else { return Ok(Vec::new()) };
 
-    let stored = fs.delaying_files().map_err(errors::fs)?;
+    let stored = fs.delaying_files()?;
     Ok(stored.iter().map(|path| (&bucket.opened_path(path)).into()).collect())
 }
 

@@ -6,12 +6,12 @@
 use super::source::{Instead, Source, Sources};
 use super::{Snapshot, Snapshots};
 use crate::api;
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::node::copies::distrust::{keep_user_xattrs, own_user};
 use crate::node::past::FOLDER_MODE;
 use crate::node::versions::manifests::if_kept;
-use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::manifest::{self, Manifest, Special};
 use wizefs_fs::{Attributes, Metadata};
@@ -98,13 +98,13 @@ fn distrusted(node: &Node, mut signed: Metadata, entry: &Entry, present: Option<
 /// Only the recorder knows that for the changes since the last snapshot.
 fn is_free_of_acls(node: &Node, id: &BucketId) -> Result<bool> {
     let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
-    bucket.fs_at_once().map_or(Ok(false), |fs| fs.is_free_of_acls().map_err(errors::fs))
+    bucket.fs_at_once().map_or(Ok(false), |fs| fs.is_free_of_acls().map_err(Error::from))
 }
 
 /// The recorder knows of the first ACL of a bucket before a snapshot does.
 fn has_had_acls(node: &Node, id: &BucketId) -> Result<bool> {
     let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
-    bucket.fs_at_once().map_or(Ok(false), |fs| fs.has_had_acls().map_err(errors::fs))
+    bucket.fs_at_once().map_or(Ok(false), |fs| fs.has_had_acls().map_err(Error::from))
 }
 
 /// The permissions of the group and of other accounts that a folder with this mode makes useless for everything below it.
@@ -173,10 +173,7 @@ impl RightsAt {
         let position = snapshots.position(end)?;
         let is_archive = snapshots.is_archive()?;
         // The later snapshots may be newer than the caller's index.
-        let newest = past
-            .ledger(&node.ledger)
-            .past(&past.bucket(), &mut |_| ControlFlow::Continue(()))
-            .map_err(errors::ledger)?;
+        let newest = past.ledger(&node.ledger).past(&past.bucket(), &mut |_| ControlFlow::Continue(()))?;
         let past = newest.as_ref().unwrap_or(past);
 
         let open = |first: Option<&Snapshot>, instead| shared.open(node, (past, end), first, instead);
@@ -220,7 +217,7 @@ impl RightsAt {
     /// The rights of a file after its last save, if it had extended attributes then. Later snapshots omit a file that a rescue lacked.
     pub(crate) fn of_last_save(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<Option<Rights>> {
         let index = node.logged(&entry.content_txid())?.and_then(|logged| logged.index);
-        let past = node.ledger.past(&self.bucket, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let past = node.ledger.past(&self.bucket, &mut |_| ControlFlow::Continue(()))?;
         let Some((index, past)) = index.zip(past).filter(|_| entry.leaf().is_some()) else { return Ok(None) };
 
         let rights = RightsAt::new(node, &past, index + 1)?.of(node, path, entry, None)?;

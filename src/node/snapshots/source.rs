@@ -2,9 +2,9 @@
 
 use super::{Snapshot, Snapshots};
 use crate::error::Result;
+use crate::node::Node;
 use crate::node::versions::Versions;
 use crate::node::versions::manifests::if_kept;
-use crate::node::{Node, errors};
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::{ControlFlow, Range};
@@ -157,7 +157,7 @@ impl Source {
     }
 
     fn has_at(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<bool> {
-        let there = self.opened.past.entry(&node.ledger, self.snapshot().index, path).map_err(errors::ledger)?;
+        let there = self.opened.past.entry(&node.ledger, self.snapshot().index, path)?;
         let Some(there) = there.filter(|there| there.directory_id() == entry.directory_id()) else { return Ok(false) };
         if there.content_txid() == entry.content_txid() {
             return Ok(true);
@@ -224,7 +224,7 @@ impl Source {
 
             match &change.op {
                 FileOp::Mkdir { path, .. } if !path.is_root() => {
-                    let folder = past.entry(&node.ledger, index, path).map_err(errors::ledger)?;
+                    let folder = past.entry(&node.ledger, index, path)?;
                     if let Some(id) = folder.and_then(|folder| folder.directory_id()) {
                         around.changed_folders.entry(id).or_default().insert(index);
                     }

@@ -3,9 +3,9 @@
 use super::{Requests, state};
 use crate::api::now_us;
 use crate::error::{Kind, Result};
+use crate::node::Node;
 use crate::node::cluster::Cluster;
 use crate::node::copies::Readers;
-use crate::node::{Node, errors};
 use crate::problem::Problem;
 use crate::runner::{Pace, Worker, only_if};
 use std::time::{Duration, Instant};
@@ -61,7 +61,7 @@ fn do_due(node: &Node, before: &Decided) -> Result<Decided> {
 /// Fetch the coins of a vote that has ended. Under stake, the time of a block must show that they are free: with a wrong clock here,
 /// the statement would hold up all later ones of this node.
 fn fetch_coins(node: &Node) -> Result<()> {
-    let stake = node.ledger.stake_of(node.wallet.public()).map_err(errors::ledger)?;
+    let stake = node.ledger.stake_of(node.wallet.public())?;
     let Some(back_us) = stake.and_then(|stake| stake.back_us) else { return Ok(()) };
     if node.ledger.is_staked() {
         let free_us = back_us.saturating_add(UNBONDING_US);
@@ -85,7 +85,7 @@ fn state_once(node: &Node, action: Action) -> Result<()> {
 
 fn state_decided(node: &Node, before: &Decided) -> Result<Decided> {
     let (nodes, mut decided) = (node.ledger.nodes().unwrap_or_default(), Decided::new());
-    for one in node.ledger.requests().map_err(errors::ledger)? {
+    for one in node.ledger.requests()? {
         if !Requests::of(node).is_ready(&one, &nodes)? {
             continue;
         }

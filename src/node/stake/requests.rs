@@ -4,11 +4,11 @@ use super::wording::{kind_of, text_of};
 use super::{newest_nodes, state};
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::cluster::roles::Roles;
 use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE};
 use crate::node::copies::Copies;
 use crate::node::copies::Readers;
-use crate::node::{Node, errors};
 use std::time::{Duration, Instant};
 use wizefs_ledger::shard::{ShardOp, ShardStatement};
 use wizefs_ledger::stake::{Action, OpenRequest, Request, StakeOp};
@@ -31,8 +31,8 @@ impl<'a> Requests<'a> {
 
     /// Those to which a machine has agreed, and those that locked coins make.
     fn open(&self) -> Result<Vec<OpenRequest>> {
-        let mut open = self.node.ledger.requests().map_err(errors::ledger)?;
-        let mut weights = self.node.ledger.requested_weights().map_err(errors::ledger)?;
+        let mut open = self.node.ledger.requests()?;
+        let mut weights = self.node.ledger.requested_weights()?;
         weights.retain(|wanted| open.iter().all(|known| known.id != wanted.id));
         open.append(&mut weights);
         Ok(open)
@@ -76,7 +76,7 @@ impl<'a> Requests<'a> {
     /// Whether it moves a bucket whose home is still a node. Then only the new home must agree, and only the present one states it.
     pub(super) fn is_stated_by_home(&self, request: &Request, nodes: &Nodes) -> Result<bool> {
         let Request::Hand { bucket, .. } = request else { return Ok(false) };
-        let bucket = self.node.ledger.bucket(bucket).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(bucket)?;
         Ok(bucket.is_some_and(|bucket| nodes.of(&bucket.record.owner).is_some()))
     }
 
@@ -107,7 +107,7 @@ impl<'a> Requests<'a> {
             return self.outcome(one, &nodes);
         }
         let preparation = if yes { self.prepare(&one.request, &nodes)? } else { Vec::new() };
-        let action = self.node.ledger.agreement(one.request.clone(), yes).map_err(errors::ledger)?;
+        let action = self.node.ledger.agreement(one.request.clone(), yes)?;
         if !matches!(&action, Action::Agree(agreement) if agreement.id() == one.id) {
             return Err(ended());
         }
@@ -125,7 +125,7 @@ impl<'a> Requests<'a> {
             let error = Error::new(Kind::Refused, "the machines do not vote by stake, so nothing needs a request");
             return Err(error.hint("wizefs stake --help says how they begin"));
         }
-        let action = self.node.ledger.agreement(request.clone(), true).map_err(errors::ledger)?;
+        let action = self.node.ledger.agreement(request.clone(), true)?;
         let Action::Agree(agreement) = &action else { return Err(ended()) };
         let one = OpenRequest::new(agreement.id(), request);
         if !self.open()?.iter().any(|known| known.id == one.id && self.has_agreed(known)) {
@@ -236,7 +236,7 @@ impl<'a> Requests<'a> {
             }),
             _ => Ok(false),
         };
-        has_effect.map_err(errors::ledger)
+        Ok(has_effect?)
     }
 
     /// Wait a moment for the first block with a certificate, because no proof has the stake line before.

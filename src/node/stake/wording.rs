@@ -1,7 +1,6 @@
 //! What a request does, in English. Its author may be dishonest, so the text names every change.
 
 use crate::error::Result;
-use crate::node::errors;
 use crate::terminal::size;
 use wizefs_ledger::shard::{ShardOp, ShardStatement};
 use wizefs_ledger::stake::{Request, StakeOp};
@@ -22,7 +21,7 @@ pub(super) fn text_of(request: &Request, nodes: &Nodes, ledger: &Ledger) -> Resu
     Ok(match request {
         Request::Nodes(after) => changes(nodes, after).join("; "),
         Request::Hand { bucket, owner } => {
-            let found = ledger.bucket(bucket).map_err(errors::ledger)?.filter(|found| !found.record.closed);
+            let found = ledger.bucket(bucket)?.filter(|found| !found.record.closed);
             let name = found.map_or_else(|| format!("the unknown bucket {bucket}"), |it| it.record.name.to_string());
             let home = nodes.of(owner).map_or_else(|| owner.address().to_string(), |node| node.name.to_string());
             format!("hand {name} to {home}")
@@ -33,7 +32,7 @@ pub(super) fn text_of(request: &Request, nodes: &Nodes, ledger: &Ledger) -> Resu
             None => format!("remove the key {}", quoted(&pair.key)),
         },
         Request::Shard(ShardStatement { name, op: ShardOp::Admit(new), .. }) => {
-            let known = ledger.shard(name).map_err(errors::ledger)?.filter(|known| known.size > 0);
+            let known = ledger.shard(name)?.filter(|known| known.size > 0);
             let again = if known.is_some() { " again, and let it begin another history" } else { "" };
             format!("admit the shard {name}{again}, with the key {} and the wallet {}", new.key, new.wallet)
         }

@@ -11,9 +11,9 @@ use super::{Versions, rows};
 use crate::api::VersionsMode;
 use crate::atomic_file::Replacement;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
-use crate::node::{Node, errors};
 use crate::offsite::Slot;
 use crate::offsite::notes::{self, Rows};
 use crate::registry::BucketConf;
@@ -103,7 +103,7 @@ impl<'n> Archives<'n> {
         std::fs::create_dir_all(path.parent().unwrap_or(path)).map_err(unwritten)?;
         let (unfinished, mut file) = Replacement::file_beside(path, "rescue").map_err(unwritten)?;
         let packs = Versions::of(self.node).remote(Slot::FIRST).packs(&Archives::packs_id(bucket))?;
-        packs.salvage_content(kept.size, &kept.blake3, &mut file).map_err(errors::fs)?;
+        packs.salvage_content(kept.size, &kept.blake3, &mut file)?;
 
         let hash = file.rewind().and_then(|()| hash_of(file)).map_err(unwritten)?;
         unfinished.commit_new(path).map_err(unwritten)?;
@@ -131,7 +131,7 @@ impl<'n> Archives<'n> {
 
         let rows = self.kept(&id)?.into_iter().flat_map(|kept| kept.rows);
         let rows: Vec<Row> = rows.map(|(key, value)| (key, Some(value))).collect();
-        self.node.ledger.write_local(&rows).and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&rows).and_then(|()| self.node.ledger.sync())?;
         self.node.registry.lock().put_bucket(&conf)?;
         Ok((conf, is_whole))
     }
@@ -157,7 +157,7 @@ impl Archives<'_> {
         replica.save(&Sent { is_surveyed: true, lacking: stored.is_err().into(), ..replica.sent() })?;
 
         let Ok(kept) = stored else { return Ok(()) };
-        notes::write_backed_up(self.node.root(), job.ledger, rows::set(row_key(id), &kept)?).map_err(errors::ledger)
+        Ok(notes::write_backed_up(self.node.root(), job.ledger, rows::set(row_key(id), &kept)?)?)
     }
 
     /// After a rescue, only the stores have the archive of a deleted bucket.
@@ -172,7 +172,7 @@ impl Archives<'_> {
         replica.mark_as_begun()?;
         let is_sent = Intake::new(job, &replica, outflow).take_from_stores(content)?;
         *replica.failure.lock() = (!is_sent).then(|| "its archive, which no other backup gives now".to_owned());
-        replica.packs.sync().map_err(errors::fs)
+        Ok(replica.packs.sync()?)
     }
 
     /// The mode `present` has kept the members in the clear. That ends before the archive itself is first stored.
@@ -189,7 +189,7 @@ impl Archives<'_> {
 
     fn store(&self, conf: &BucketConf, intake: &mut Intake<'_, '_>) -> Result<Kept> {
         let path = &conf.originpath;
-        let recorded = ZipBucket::recorded_archive(&*Copies::of(self.node).sink_of(conf)?).map_err(errors::fs)?;
+        let recorded = ZipBucket::recorded_archive(&*Copies::of(self.node).sink_of(conf)?)?;
         let changed = || Error::new(Kind::Damaged, format!("{} has changed since its import", path.display()));
         let (size, blake3) = recorded.ok_or_else(changed)?;
 
@@ -202,6 +202,6 @@ impl Archives<'_> {
             }
             Ok(()) => {}
         }
-        Ok(Kept { size, blake3, rows: notes::scan(&self.node.ledger, &bucket_id(conf)?.0).map_err(errors::ledger)? })
+        Ok(Kept { size, blake3, rows: notes::scan(&self.node.ledger, &bucket_id(conf)?.0)? })
     }
 }

@@ -5,9 +5,8 @@ use super::job::{Effort, Job, stopped};
 use super::rows;
 use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::name::BucketName;
-use crate::node::errors;
 use crate::node::health::check_times::{CheckTimes, Target};
 use std::ops::ControlFlow;
 use wizefs_fs::FsError;
@@ -37,21 +36,21 @@ impl Job<'_> {
     /// Count all of the history again, because records have come or gone. If it is interrupted, the next job begins it again.
     pub(super) fn recount(&self) -> Result<()> {
         let [asked, begun] = [rows::RECOUNT, rows::RECOUNTING].map(|tag| rows::key(&self.bucket.id, tag, &[]));
-        self.ledger.write_local(&[(asked, None), (begun.clone(), Some(Vec::new()))]).map_err(errors::ledger)?;
+        self.ledger.write_local(&[(asked, None), (begun.clone(), Some(Vec::new()))])?;
 
         self.count()?;
         if self.countable_until()?.is_none() {
             return Ok(());
         }
         self.survey_from_beginning()?;
-        self.ledger.write_local(&[(begun, None)]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[(begun, None)])?)
     }
 }
 
 impl Versions<'_> {
     /// Whether a new count is asked for or unfinished. Until its end, the tally may have versions that are gone.
     pub(super) fn is_recount_due(&self, id: &BucketId) -> Result<bool> {
-        let has_row = |tag: u8| self.node.ledger.local(&rows::key(id, tag, &[])).map_err(errors::ledger);
+        let has_row = |tag: u8| self.node.ledger.local(&rows::key(id, tag, &[])).map_err(Error::from);
         Ok(has_row(rows::RECOUNT)?.is_some() || has_row(rows::RECOUNTING)?.is_some())
     }
 
@@ -84,7 +83,7 @@ impl Versions<'_> {
         });
         let Checked { bytes, damaged, .. } = checked.map_err(|error| match error {
             FsError::Interrupted => stopped(),
-            error => errors::fs(error),
+            error => Error::from(error),
         })?;
         let watch = |more: api::Progress| watch(api::Progress { bytes: bytes + more.bytes, ..more });
         let job = Job::begin(*self, &repository, &watch)?;
@@ -118,7 +117,7 @@ impl Versions<'_> {
         let job = Job::begin(*self, &repository, &super::unwatched)?;
         // The bytes of an unfinished erasure must not come back.
         job.finish_erasure()?;
-        let records = repository.packs.reindex().map_err(errors::fs)?;
+        let records = repository.packs.reindex()?;
         if repository.settings().mode != VersionsMode::Off {
             job.recount()?;
         }

@@ -10,7 +10,7 @@ use crate::name::BucketName;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::documents::Documents;
 use crate::node::past::special_names::companions;
-use crate::node::{Node, errors, past};
+use crate::node::{Node, past};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ffi::OsStr;
 use std::ops::{ControlFlow, RangeInclusive};
@@ -72,7 +72,7 @@ impl Job<'_> {
 
         let keys = self.node.unlocked_keys(&self.bucket.id);
         let documents = Documents::new(self.ledger, past, keys.as_deref());
-        let passed = past.documents_ever_at(self.ledger, top).map_err(errors::ledger)?;
+        let passed = past.documents_ever_at(self.ledger, top)?;
         if passed.is_empty() && !documents.is_known(top)? {
             let text = format!("the ledger has no transaction about {}", self.shown(top)?);
             return Err(Error::new(Kind::FileMissing, text).hint(format!("wizefs log {} shows the paths", self.name)));
@@ -134,7 +134,7 @@ impl Job<'_> {
             }
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
         Ok(puts)
     }
 
@@ -147,7 +147,7 @@ impl Job<'_> {
         owners: &mut Owners,
         choice: &mut Choice,
     ) -> Result<()> {
-        let events = past.events(self.ledger, document, past.end(), usize::MAX).map_err(errors::ledger)?;
+        let events = past.events(self.ledger, document, past.end(), usize::MAX)?;
         let replacing = events.iter().filter(|event| event.kind != EventKind::Created && event.index < end);
         owners.indexes.extend(replacing.map(|event| event.index));
         if let Some((until, heir)) = documents.heir(document, &events)? {
@@ -159,10 +159,7 @@ impl Job<'_> {
             return Ok(());
         }
         if let Some(last) = events.first().filter(|last| last.kind == EventKind::Removed)
-            && past
-                .namesake(self.ledger, &last.directory)
-                .map_err(errors::ledger)?
-                .is_some_and(|place| top.below(&place).is_some())
+            && past.namesake(self.ledger, &last.directory)?.is_some_and(|place| top.below(&place).is_some())
         {
             owners.namesakes.insert(document);
             return Ok(());
@@ -170,14 +167,14 @@ impl Job<'_> {
 
         owners.homes.insert(document, None);
         choice.documents.insert(document);
-        match past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)? {
+        match past.document_path(self.ledger, past.end(), document)? {
             Some(path) if path.below(top).is_none() => self.add_leftover(past, path, choice),
             _ => Ok(()),
         }
     }
 
     fn add_leftover(&self, past: &Past, path: TreePath, choice: &mut Choice) -> Result<()> {
-        let entry = past.entry(self.ledger, past.end(), &path).map_err(errors::ledger)?;
+        let entry = past.entry(self.ledger, past.end(), &path)?;
         choice.leftovers.extend(entry.and_then(|entry| entry.hashed()).map(|(size, _)| (path, size)));
         Ok(())
     }
@@ -221,8 +218,8 @@ impl Job<'_> {
         choice: &mut Choice,
     ) -> Result<()> {
         let mut is_next_chosen = false;
-        for held in past.entries_of(self.ledger, path, usize::MAX).map_err(errors::ledger)? {
-            let document = past.document(self.ledger, held.until, &held.path).map_err(errors::ledger)?;
+        for held in past.entries_of(self.ledger, path, usize::MAX)? {
+            let document = past.document(self.ledger, held.until, &held.path)?;
             if document.is_some_and(|document| choice.documents.contains(&document)) {
                 is_next_chosen = true;
                 continue;
@@ -231,7 +228,7 @@ impl Job<'_> {
                 continue;
             }
 
-            let last = self.ledger.transaction_at(held.until).map_err(errors::ledger)?;
+            let last = self.ledger.transaction_at(held.until)?;
             match last.as_ref().and_then(|last| Some(&last.transaction.as_ref()?.file()?.op)) {
                 Some(FileOp::Rename { from, to }) if *from == held.path && documents.is_temporary(to)? => {
                     self.add_companion(
@@ -259,12 +256,12 @@ impl Job<'_> {
     ) -> Result<BTreeSet<TreePath>> {
         let mut names = BTreeSet::from([top.clone()]);
         for document in &choice.documents {
-            let mut events = past.events(self.ledger, *document, past.end(), usize::MAX).map_err(errors::ledger)?;
+            let mut events = past.events(self.ledger, *document, past.end(), usize::MAX)?;
             events.retain(|event| event.kind != EventKind::Temporary);
             events.dedup_by(|one, other| (one.directory, &one.name) == (other.directory, &other.name));
 
             for event in events {
-                let path = past.path(self.ledger, past.end(), &event.directory, &event.name).map_err(errors::ledger)?;
+                let path = past.path(self.ledger, past.end(), &event.directory, &event.name)?;
                 names.extend(path.filter(|path| path.below(top).is_none() && !documents.is_in_trash(path)));
             }
         }
@@ -276,8 +273,8 @@ impl Job<'_> {
     fn tenures(&self, past: &Past, path: &TreePath, choice: &Choice) -> Result<Vec<RangeInclusive<u64>>> {
         let mut tenures: Vec<RangeInclusive<u64>> = Vec::new();
         let mut start = 0;
-        for held in past.entries_of(self.ledger, path, usize::MAX).map_err(errors::ledger)?.into_iter().rev() {
-            let document = past.document(self.ledger, held.until, &held.path).map_err(errors::ledger)?;
+        for held in past.entries_of(self.ledger, path, usize::MAX)?.into_iter().rev() {
+            let document = past.document(self.ledger, held.until, &held.path)?;
             if document.is_some_and(|document| choice.documents.contains(&document)) {
                 tenures.push(start..=held.until);
             }
@@ -297,7 +294,7 @@ impl Job<'_> {
         let belongs = |document: Option<u64>| -> Result<bool> {
             let Some(times) = times else { return Ok(true) };
             let Some(document) = document else { return Ok(false) };
-            let events = past.events(self.ledger, document, past.end(), usize::MAX).map_err(errors::ledger)?;
+            let events = past.events(self.ledger, document, past.end(), usize::MAX)?;
             let mut writes = events.iter().filter(|event| event.kind != EventKind::Removed);
             Ok(writes.any(|event| times.iter().any(|time| time.contains(&event.index))))
         };
@@ -307,7 +304,7 @@ impl Job<'_> {
                 choice.chosen.push(row);
             }
         }
-        if belongs(past.document(self.ledger, past.end(), &path).map_err(errors::ledger)?)? {
+        if belongs(past.document(self.ledger, past.end(), &path)?)? {
             self.add_leftover(past, path, choice)?;
         }
         Ok(())
@@ -315,7 +312,7 @@ impl Job<'_> {
 
     pub(super) fn document_of_put(&self, past: &Past, put: &TxId) -> Result<Option<u64>> {
         let Some(index) = self.index_of(put)? else { return Ok(None) };
-        Ok(past.events_at(self.ledger, index).map_err(errors::ledger)?.pop().map(|event| event.document))
+        Ok(past.events_at(self.ledger, index)?.pop().map(|event| event.document))
     }
 
     /// Why a content stays when the versions with the puts `going` are erased: the path of a file or version that needs it.
@@ -328,11 +325,11 @@ impl Job<'_> {
         let mut found: Option<(WhyKept, TreePath)> = None;
         let mut documents: HashSet<u64> = HashSet::new();
 
-        for index in past.puts_with_hash(self.ledger, &api::hex(blake3)).map_err(errors::ledger)? {
-            let Some(logged) = self.ledger.transaction_at(index).map_err(errors::ledger)? else { continue };
+        for index in past.puts_with_hash(self.ledger, &api::hex(blake3))? {
+            let Some(logged) = self.ledger.transaction_at(index)? else { continue };
             let put = logged.transaction.as_ref().and_then(super::tally::content_put);
             let Some((_, path)) = put.filter(|((_, own), _)| own == blake3) else { continue };
-            let Some(event) = past.events_at(self.ledger, index).map_err(errors::ledger)?.pop() else { continue };
+            let Some(event) = past.events_at(self.ledger, index)?.pop() else { continue };
 
             if documents.insert(event.document)
                 && let Some(present) = self.needed_by_document(past, event.document, blake3)?
@@ -347,10 +344,10 @@ impl Job<'_> {
     }
 
     fn needed_by_document(&self, past: &Past, document: u64, blake3: &[u8; 32]) -> Result<Option<(WhyKept, TreePath)>> {
-        let Some(path) = past.document_path(self.ledger, past.end(), document).map_err(errors::ledger)? else {
+        let Some(path) = past.document_path(self.ledger, past.end(), document)? else {
             return Ok(None);
         };
-        let Some(entry) = past.entry(self.ledger, past.end(), &path).map_err(errors::ledger)? else { return Ok(None) };
+        let Some(entry) = past.entry(self.ledger, past.end(), &path)? else { return Ok(None) };
 
         if entry.hashed().is_some_and(|(_, own)| own == *blake3) {
             return Ok(Some((WhyKept::SameContent, path)));
@@ -361,12 +358,12 @@ impl Job<'_> {
 
     /// The present files below `top`, of which an erasure takes only the earlier contents.
     pub(super) fn count_present(&self, past: &Past, top: &TreePath) -> Result<u64> {
-        let entry = past.entry(self.ledger, past.end(), top).map_err(errors::ledger)?;
+        let entry = past.entry(self.ledger, past.end(), top)?;
         let mut count = u64::from(entry.is_some_and(|entry| entry.hashed().is_some()));
         let walked = past.walk(self.ledger, past.end(), top, &mut |path, entry| {
             count += u64::from(entry.hashed().is_some() && !self.is_key_file(path));
             ControlFlow::Continue(())
         });
-        walked.map(|()| count).map_err(errors::ledger)
+        Ok(walked.map(|()| count)?)
     }
 }

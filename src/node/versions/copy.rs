@@ -10,7 +10,6 @@ use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::copies::Copies;
-use crate::node::errors;
 use crate::peer::Wanted;
 use crate::peer::copying::Keeping;
 use std::ops::ControlFlow;
@@ -24,7 +23,7 @@ impl Versions<'_> {
     }
 
     pub(in crate::node) fn is_unasked(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&rows::key(id, rows::UNASKED, &[])).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&rows::key(id, rows::UNASKED, &[]))?.is_some())
     }
 
     /// What this machine keeps of a bucket, for a new copy. `None` if nobody has chosen a mode.
@@ -58,14 +57,12 @@ impl Versions<'_> {
         let job = Job::begin(*self, &repository, &unwatched)?;
         let ledger = &self.node.ledger;
         let Some(keeping) = keeping.filter(|_| repository.settings().source == Source::Nobody) else {
-            return ledger.write_local(&[(rows::key(id, rows::UNASKED, &[]), None)]).map_err(errors::ledger);
+            return Ok(ledger.write_local(&[(rows::key(id, rows::UNASKED, &[]), None)])?);
         };
         let mode = if keeping.mode == VersionsMode::Off { self.least_mode() } else { keeping.mode };
         let settings = Settings::new(mode, Source::File);
         let followed = match keeping.mode {
-            VersionsMode::On => {
-                job.past()?.end_at_time(ledger, settings.protected_since_us()).map_err(errors::ledger)?
-            }
+            VersionsMode::On => job.past()?.end_at_time(ledger, settings.protected_since_us())?,
             VersionsMode::Present | VersionsMode::Off => Some(u64::MAX),
         };
         let followed = followed.unwrap_or(0).max(keeping.complete_from).min(ledger.size());
@@ -83,7 +80,7 @@ impl Versions<'_> {
                     is_behind = logged.is_some();
                     if is_behind { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
                 });
-            visited.map_err(errors::ledger)?;
+            visited?;
         }
         Ok(is_behind)
     }
@@ -141,7 +138,7 @@ impl Job<'_> {
         }
         let attempt = || {
             let content = copies.fetch_replaced(&self.bucket, &replaced.path, wanted)?;
-            self.repository.packs.store_version(&mut Watched { job: self, content }).map_err(errors::fs)
+            self.repository.packs.store_version(&mut Watched { job: self, content }).map_err(Error::from)
         };
         let mut stored = attempt();
         // A version that is given up is never asked for again, so a home that just stops or starts must not be the cause.

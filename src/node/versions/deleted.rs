@@ -13,7 +13,6 @@ use crate::clock::DAY;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::kept::KeptFolder;
-use crate::node::errors;
 use crate::offsite::notes::Erased;
 use crate::warning::{self, Warning};
 use std::io::ErrorKind;
@@ -90,8 +89,8 @@ impl Job<'_> {
     /// Forget an earlier deletion, so that the next one gets all its days.
     fn cancel_days(&self) -> Result<()> {
         let key = erased_key(&self.bucket.id);
-        if self.ledger.local(&key).map_err(errors::ledger)?.is_some() {
-            self.ledger.write_local(&[(key, None)]).map_err(errors::ledger)?;
+        if self.ledger.local(&key)?.is_some() {
+            self.ledger.write_local(&[(key, None)])?;
         }
         let settings = self.repository.settings();
         match settings.deleted_us {
@@ -107,7 +106,7 @@ impl Job<'_> {
         let id = &self.bucket.id;
         let mut notes = vec![(erased_key(id), Some(Vec::new())), rows::set(rows::erasure(id), &Erasure::Contents)?];
         notes.extend(Erased::default().row(&self.node.root, id));
-        let note = || self.ledger.write_local(&notes).and_then(|()| self.ledger.sync()).map_err(errors::ledger);
+        let note = || self.ledger.write_local(&notes).and_then(|()| self.ledger.sync()).map_err(Error::from);
         // On a full disk, the files must make room for the notes.
         note().or_else(|_| self.node.erase_folder(id).and_then(|()| note()))?;
         self.remove_all()?;
@@ -124,7 +123,7 @@ impl Job<'_> {
         self.repository.use_settings(Settings::new(VersionsMode::Off, Source::Nobody));
         self.erase_all()?;
         self.erase_all_saved()?;
-        self.ledger.drop_past(&self.bucket.id).map_err(errors::ledger)?;
+        self.ledger.drop_past(&self.bucket.id)?;
         match std::fs::remove_dir_all(&self.repository.folder) {
             Err(e) if e.kind() != ErrorKind::NotFound => {
                 Err(Error::io(Kind::Failed, format!("cannot remove {}", self.repository.folder.display()), &e))
@@ -200,7 +199,7 @@ impl Versions<'_> {
     /// # Errors
     /// The packs cannot be removed.
     pub(in crate::node) fn remove(&self, id: &BucketId) -> Result<()> {
-        if self.node.ledger.bucket(id).map_err(errors::ledger)?.is_none() {
+        if self.node.ledger.bucket(id)?.is_none() {
             return Ok(());
         }
         Job::begin(*self, &*self.repository(id)?, &unwatched)?.remove_repository()

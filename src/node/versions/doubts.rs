@@ -5,7 +5,6 @@ use super::outflow::Outflow;
 use super::remote::Remote;
 use super::replica;
 use crate::error::Result;
-use crate::node::errors;
 use crate::offsite::format::PackName;
 use crate::offsite::notes::Erased;
 use crate::offsite::{Slot, Table};
@@ -34,19 +33,19 @@ impl Remote<'_> {
     /// Whether any pack of this bucket, or of all, is a suspect.
     pub(crate) fn has_suspects(&self, bucket: Option<&BucketId>) -> Result<bool> {
         let ledger = &self.versions.node.ledger;
-        self.slot.has_rows(ledger, Table::Suspect, bucket.map_or(&[], |id| &id.0)).map_err(errors::ledger)
+        Ok(self.slot.has_rows(ledger, Table::Suspect, bucket.map_or(&[], |id| &id.0))?)
     }
 
     /// A check has looked at all of them.
     pub(crate) fn clear_suspects(&self) -> Result<()> {
         self.reconnect();
-        self.versions.node.ledger.clear_local(&self.slot.key(Table::Suspect, &[])).map_err(errors::ledger)
+        Ok(self.versions.node.ledger.clear_local(&self.slot.key(Table::Suspect, &[]))?)
     }
 
     fn write_doubt(&self, pack: &PackName, is_doubted: bool, more: Option<Row>) -> Result<()> {
         let mut rows = self.slot.backed_up(Remote::mark_row(self.slot, Table::Doubt, pack, is_doubted)).to_vec();
         rows.extend(more);
-        self.versions.node.ledger.write_local(&rows).map_err(errors::ledger)?;
+        self.versions.node.ledger.write_local(&rows)?;
         self.packs(&pack.bucket)?.set_doubted(&pack.name, is_doubted);
         self.versions.recount_soon(&pack.bucket)
     }
@@ -71,7 +70,7 @@ impl Remote<'_> {
         outflow: &mut Outflow<'_>,
     ) -> Result<()> {
         let (packs, repository) = (self.packs(id)?, self.versions.repository(id)?);
-        outflow.fill(&packs, |pace| packs.replace_doubted(salvage, &repository.packs, pace))?.map_err(errors::fs)?;
+        outflow.fill(&packs, |pace| packs.replace_doubted(salvage, &repository.packs, pace))??;
         self.versions.replica(self.slot, id)?.request_survey()?;
         self.versions.recount_soon(id)
     }
@@ -80,7 +79,7 @@ impl Remote<'_> {
     pub(crate) fn remove_replaced(&self) -> Result<Vec<PackName>> {
         let mut removed: Vec<PackName> = Vec::new();
         for bucket in self.doubted()?.into_iter().map(|pack| pack.bucket).collect::<BTreeSet<_>>() {
-            let names = self.packs(&bucket)?.remove_replaced().map_err(errors::fs)?;
+            let names = self.packs(&bucket)?.remove_replaced()?;
             removed.extend(names.into_iter().map(|name| PackName { bucket, name }));
         }
         Ok(removed)
@@ -89,9 +88,9 @@ impl Remote<'_> {
     /// Give up a doubted pack with all its records.
     pub(crate) fn give_up_pack(&self, pack: &PackName) -> Result<()> {
         let packs = self.packs(&pack.bucket)?;
-        packs.evict_all().map_err(errors::fs)?;
+        packs.evict_all()?;
         packs.mark_lost(&pack.name);
-        packs.clear_losses().map_err(errors::fs)
+        Ok(packs.clear_losses()?)
     }
 
     /// Take a pack that was given up as lost, and that is back. Returns false if its bucket is gone.
@@ -101,19 +100,19 @@ impl Remote<'_> {
             return Ok(false);
         }
         let note = Erased::default().row_for(self.slot, &pack.bucket);
-        versions.node.ledger.write_local(&[note]).map_err(errors::ledger)?;
+        versions.node.ledger.write_local(&[note])?;
 
         let (replica, outbox) = (versions.replica(self.slot, &pack.bucket)?, versions.outbox(self.slot, &pack.bucket));
         replica.mark_as_begun()?;
         crate::root::make_folder(&outbox, 0o700)?;
         crate::config::save(&outbox.join(&pack.name), bytes, 0o600)?;
-        replica.packs.reindex().map_err(errors::fs)?;
+        replica.packs.reindex()?;
         versions.recount_soon(&pack.bucket).map(|()| true)
     }
 
     /// The doubted pack that keeps a content from being whole.
     pub(crate) fn doubted_pack_of(&self, bucket: &BucketId, size: u64, blake3: &[u8; 32]) -> Result<Option<PackName>> {
-        let name = self.packs(bucket)?.doubted_pack_of(size, blake3).map_err(errors::fs)?;
+        let name = self.packs(bucket)?.doubted_pack_of(size, blake3)?;
         Ok(name.map(|name| PackName { bucket: *bucket, name }))
     }
 }

@@ -7,7 +7,6 @@ use super::job::{Effort, Job};
 use super::retention::Retention;
 use super::{Remote, Versions, rows};
 use crate::error::{Error, Result};
-use crate::node::errors;
 use crate::offsite::notes::Erased;
 use wizefs_ledger::BucketId;
 
@@ -32,12 +31,12 @@ impl Job<'_> {
     fn note_for_stores(&self, erased: &Erased) -> Result<()> {
         let mut notes = vec![rows::set(rows::erasure(&self.bucket.id), &self.erasure()?.unwrap_or(Erasure::Contents))?];
         notes.extend(erased.row(&self.node.root, &self.bucket.id));
-        self.ledger.write_local(&notes).and_then(|()| self.ledger.sync()).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&notes).and_then(|()| self.ledger.sync())?)
     }
 
     pub(super) fn note(&self, erasure: Erasure) -> Result<()> {
         let noted = self.ledger.write_local(&[rows::set(rows::erasure(&self.bucket.id), &erasure)?]);
-        noted.and_then(|()| self.ledger.sync()).map_err(errors::ledger)
+        Ok(noted.and_then(|()| self.ledger.sync())?)
     }
 
     fn erasure(&self) -> Result<Option<Erasure>> {
@@ -76,7 +75,7 @@ impl Job<'_> {
         let inodes = Vec::from_iter(self.erased_inodes()?);
         if !inodes.is_empty() {
             let for_stores = Erased { inodes, ..Erased::default() }.row(&self.node.root, &self.bucket.id);
-            self.ledger.write_local(for_stores.as_slice()).map_err(errors::ledger)?;
+            self.ledger.write_local(for_stores.as_slice())?;
             // The bucket's table has had them too.
             if let Err(error) = self.ledger.purge_local(&self.bucket.id.0) {
                 // An erasure must be able to free a full disk.
@@ -86,7 +85,7 @@ impl Job<'_> {
         self.versions.clear_caches(&self.bucket.id)?;
 
         // Later attributes of these files are kept.
-        self.ledger.clear_local(&erased_xattrs).map_err(errors::ledger)?;
+        self.ledger.clear_local(&erased_xattrs)?;
         self.repository.change_retention(|retention| retention.usage = Usage::default())?;
         if self.erasure()? == Some(Erasure::Transaction) {
             // These may name its file.
@@ -95,15 +94,15 @@ impl Job<'_> {
             tally.missed_paths.clear();
             tally.lost.paths.clear();
             self.repository.save_tally(&tally, Vec::new())?;
-            self.ledger.purge_local(&rows::prefix(&self.bucket.id)).map_err(errors::ledger)?;
+            self.ledger.purge_local(&rows::prefix(&self.bucket.id))?;
         }
-        self.ledger.write_local(&[(rows::erasure(&self.bucket.id), None)]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[(rows::erasure(&self.bucket.id), None)])?)
     }
 
     /// Erase all packs and their rows.
     pub(super) fn erase_all(&self) -> Result<()> {
         self.repository.close_contents();
-        self.repository.packs.erase().map_err(errors::fs)?;
+        self.repository.packs.erase()?;
         self.repository.change_retention(|retention| *retention = Retention::default())?;
 
         // The marks of erased versions stay. A former offsite store may still have these contents, and must not bring them back.
@@ -111,7 +110,7 @@ impl Job<'_> {
         for tag in 0..=u8::MAX {
             let prefix = rows::key(&self.bucket.id, tag, &[]);
             if prefix != marks || self.bucket.record.closed {
-                self.ledger.clear_local(&prefix).map_err(errors::ledger)?;
+                self.ledger.clear_local(&prefix)?;
             }
         }
         self.end_erasure()

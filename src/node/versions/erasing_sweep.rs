@@ -6,8 +6,7 @@ use super::manifests::{Marked, Marker};
 use super::tally::{Update, content_put};
 use crate::api::VersionsMode;
 use crate::clock::DAY;
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use std::cell::Cell;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -45,7 +44,7 @@ impl Job<'_> {
 
         sweep.reset_census(true);
         let is_countable = Cell::new(!is_held);
-        let count = |size: u64, blake3: &[u8; 32]| sweep.count(size, blake3).map_err(errors::fs);
+        let count = |size: u64, blake3: &[u8; 32]| sweep.count(size, blake3).map_err(Error::from);
         self.each_needed(&past, |size, blake3| {
             count(size, blake3).map(|is_whole| is_countable.set(is_countable.get() && is_whole))
         })?;
@@ -67,7 +66,7 @@ impl Job<'_> {
         if !is_countable.get() {
             sweep.reset_census(false);
         }
-        sweep.finish(u64::MAX, &mut |_| ControlFlow::Continue(())).map_err(errors::fs)?;
+        sweep.finish(u64::MAX, &mut |_| ControlFlow::Continue(()))?;
         self.repository.close_contents();
         let retention = self.repository.retention();
         self.note_sweep(oldest.max(retention.thinned_until).max(retention.dropped_early_until))?;
@@ -116,11 +115,11 @@ impl Job<'_> {
             {
                 return Ok(false);
             }
-            sweep.release(row.size, &row.blake3).map_err(errors::fs)?;
+            sweep.release(row.size, &row.blake3)?;
         }
 
         let bytes = self.repository.packs.bytes();
-        if !sweep.finish_quickly().map_err(errors::fs)? {
+        if !sweep.finish_quickly()? {
             return Ok(false);
         }
         self.repository.close_contents();
@@ -154,8 +153,8 @@ impl Job<'_> {
             // A foreign file needs earlier contents for its repair.
             is_ordinary &= change.cause != Cause::Foreign && !self.is_key_file(change.op.paths().0);
             if let Some(((size, blake3), _)) = content_put(transaction) {
-                is_ordinary &= !past.events_at(self.ledger, index).map_err(errors::ledger)?.is_empty();
-                is_ordinary &= sweep.count_unmarked(size, &blake3).map_err(errors::fs)?;
+                is_ordinary &= !past.events_at(self.ledger, index)?.is_empty();
+                is_ordinary &= sweep.count_unmarked(size, &blake3)?;
             }
             self.advance(0, 0)
         };

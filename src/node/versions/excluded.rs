@@ -5,7 +5,6 @@ use super::tally::{CLASSES, Unkept, Update};
 use super::{Versions, rows, unwatched};
 use crate::api::VersionsMode;
 use crate::error::Result;
-use crate::node::errors;
 use wizefs_ledger::{BucketId, Replaced};
 
 impl Job<'_> {
@@ -32,7 +31,7 @@ impl Job<'_> {
         if self.exclusions.last_change().is_none() {
             return Ok(false);
         }
-        let put = self.ledger.transaction_at(row.index).map_err(errors::ledger)?;
+        let put = self.ledger.transaction_at(row.index)?;
         put.map_or(Ok(false), |put| self.exclusions.covered_put(self.node, u64::MAX, row.path.as_bytes(), &put.txid))
     }
 
@@ -63,7 +62,7 @@ impl Job<'_> {
         }
         update.tally.needs_survey = true;
         update.write()?;
-        self.ledger.write_local(&[rows::set(key, &index)?]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[rows::set(key, &index)?])?)
     }
 }
 

@@ -3,7 +3,6 @@
 use super::replica::Replica;
 use super::{Remote, Versions, rows};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::settings::Settings;
 use crate::offsite::{self, PackRead, Slot, Stop, Store, Table, identity};
@@ -158,7 +157,7 @@ impl Fetcher {
 
         if error.kind == Kind::Damaged {
             let row = Remote::mark_row(place.slot, Table::Suspect, pack, true);
-            place.ledger.write_local(&[row]).map_err(errors::ledger)?;
+            place.ledger.write_local(&[row])?;
         }
         Err(error)
     }

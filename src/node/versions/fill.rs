@@ -3,7 +3,6 @@
 use super::job::{Effort, Job};
 use super::tally::{Class, Obstacle, Unkept, Update};
 use crate::error::{Kind, Result};
-use crate::node::errors;
 use crate::node::files::stored::StoredFiles;
 use crate::peer::Wanted;
 use std::collections::HashMap;
@@ -122,7 +121,7 @@ impl Fill<'_> {
     /// The bytes by which the packs may still grow for a content.
     fn room(&self, limit: u64) -> Result<u64> {
         let packs = &self.job.repository.packs;
-        Ok(packs.capacity(limit).map_err(errors::fs)?.saturating_sub(packs.spread().unsent))
+        Ok(packs.capacity(limit)?.saturating_sub(packs.spread().unsent))
     }
 
     fn note_no_room(&mut self, row: &Unkept) -> Result<ControlFlow<()>> {
@@ -144,7 +143,7 @@ impl Fill<'_> {
             return self.note_no_room(&row);
         }
 
-        let entry = job.ledger.entry(&job.bucket.id, &row.path).map_err(errors::ledger)?;
+        let entry = job.ledger.entry(&job.bucket.id, &row.path)?;
         if entry.and_then(|entry| entry.hashed()) == Some((row.size, row.blake3)) {
             return self.store(row);
         }
@@ -174,8 +173,8 @@ impl Fill<'_> {
         let job = self.job;
         let wanted = Wanted { size: row.size, blake3: row.blake3 };
         let path = crate::name::bucket_path(row.path.as_bytes())?;
-        let stored = StoredFiles::of(job.node, &job.bucket)
-            .and_then(|files| self.store_from(&files.open(&path, wanted).map_err(errors::fs)?, &row));
+        let stored =
+            StoredFiles::of(job.node, &job.bucket).and_then(|files| self.store_from(&files.open(&path, wanted)?, &row));
         job.advance(1, 0)?;
 
         match stored {
@@ -200,13 +199,13 @@ impl Fill<'_> {
         let packs = &job.repository.packs;
         let room = self.room(self.limit(row))?;
         if row.size + row.size / 128 + LEAST_ROOM > room {
-            let growth = packs.growth(&mut Watched { job, content: content.reader() }, room).map_err(errors::fs)?;
+            let growth = packs.growth(&mut Watched { job, content: content.reader() }, room)?;
             if growth > room {
                 return Ok(Some(growth));
             }
         }
         let stored = packs.store(&mut Watched { job, content: content.reader() }, self.limit(row));
-        stored.map(|()| None).map_err(errors::fs)
+        Ok(stored.map(|()| None)?)
     }
 }
 

@@ -10,13 +10,13 @@ use crate::api::lines::Watch;
 use crate::api::{self, ErasedFile, VersionsMode, WhyKept};
 use crate::error::{Error, Result};
 use crate::name::{BucketName, bucket_path};
+use crate::node::PastMounts;
 use crate::node::access::Caller;
 use crate::node::chain::waiting::Behind;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
 use crate::node::files::replaced::SavedFile;
 use crate::node::past::{PastTree, Pending, Scope};
-use crate::node::{PastMounts, errors};
 use crate::warning::{self, Warning};
 use crate::when::When;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -73,7 +73,7 @@ impl Job<'_> {
                 notes.extend(self.repository.has_store().then_some(for_store));
                 notes.extend(self.xattrs_erasure_of(row)?);
             }
-            self.ledger.write_local(&notes).map_err(errors::ledger)?;
+            self.ledger.write_local(&notes)?;
             self.mark_tombstones_due();
         }
         Ok(new)
@@ -98,7 +98,7 @@ impl Job<'_> {
             return Ok(false);
         }
         let Some((_, path)) = self.needed_by(past, &blake3, &HashSet::new())? else { return Ok(false) };
-        let entry = past.entry(self.ledger, past.end(), &path).map_err(errors::ledger)?;
+        let entry = past.entry(self.ledger, past.end(), &path)?;
         Ok(entry.and_then(|entry| entry.hashed()) == Some(content))
     }
 
@@ -151,14 +151,14 @@ impl Job<'_> {
 
     /// The name under which its user knew a version. It may have ended as the backup of a save.
     fn name_of_version(&self, past: &Past, row: &Replaced) -> Result<TreePath> {
-        let events = past.events_at(self.ledger, row.index).map_err(errors::ledger)?;
+        let events = past.events_at(self.ledger, row.index)?;
         let Some(backup) = events.iter().find(|event| event.kind == wizefs_ledger::EventKind::Temporary) else {
             return Ok(row.path.clone());
         };
-        let Some(last) = past.last_event(self.ledger, backup.document, row.index).map_err(errors::ledger)? else {
+        let Some(last) = past.last_event(self.ledger, backup.document, row.index)? else {
             return Ok(row.path.clone());
         };
-        let path = past.path(self.ledger, row.index, &last.directory, &last.name).map_err(errors::ledger)?;
+        let path = past.path(self.ledger, row.index, &last.directory, &last.name)?;
         Ok(path.unwrap_or_else(|| row.path.clone()))
     }
 
@@ -240,7 +240,7 @@ impl Versions<'_> {
         job.note(Erasure::Transaction)?;
         job.note_named_erasure()?;
         forget()?;
-        self.node.ledger.write_local(xattrs.as_slice()).map_err(errors::ledger)?;
+        self.node.ledger.write_local(xattrs.as_slice())?;
         job.finish_erasure().map_err(|error| {
             let message = format!("the transaction is erased, but its content is not yet: {error}");
             Error { message, ..error }.hint("wizefs sync tries it again")
@@ -257,7 +257,7 @@ impl Versions<'_> {
         let id = self.named(name)?;
         let mut warnings = Roles::of(self.node).check(Step::Erase(&id), force)?;
 
-        if let Some(bucket) = self.node.ledger.bucket(&id).map_err(errors::ledger)? {
+        if let Some(bucket) = self.node.ledger.bucket(&id)? {
             if Copies::of(self.node).is_frozen(&self.node.ledger.nodes().unwrap_or_default(), &id)? {
                 warnings.push(warning::stays_in_frozen_copy(name));
             }
@@ -286,7 +286,7 @@ impl Versions<'_> {
         watch: Watch<'_>,
     ) -> Result<api::Warned<api::ContentsErased>> {
         if !dry_run {
-            self.node.ledger.prepare_erasure().map_err(errors::ledger)?;
+            self.node.ledger.prepare_erasure()?;
         }
         selection.before.into_iter().chain(selection.since).try_for_each(When::refuse_year)?;
         let Behind(warning) = self.node.wait_before_erasure(name, path);

@@ -4,7 +4,6 @@ use super::Versions;
 use super::days::days_before;
 use super::job::is_removal;
 use crate::error::Result;
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::node::snapshots::{Snapshot, Snapshots};
 use std::ops::{ControlFlow, RangeInclusive};
@@ -66,8 +65,8 @@ impl Versions<'_> {
         let snapshots = Snapshots::of(self.node, &id);
         let Some(time_us) = snapshots.before(end)?.map(|snapshot| snapshot.time_us) else { return Ok(None) };
         let since_us = days_before(time_us, SEARCHED_DAYS);
-        let from = past.end_at_time(ledger, since_us).map_err(errors::ledger)?.unwrap_or(0).min(end);
-        let next_us = ledger.transaction_at(end).map_err(errors::ledger)?.map_or(time_us, |next| next.time_us);
+        let from = past.end_at_time(ledger, since_us)?.unwrap_or(0).min(end);
+        let next_us = ledger.transaction_at(end)?.map_or(time_us, |next| next.time_us);
 
         // A content that has stayed longer is not that of a busy file.
         let mut near: Vec<Replaced> = Vec::new();
@@ -78,7 +77,7 @@ impl Versions<'_> {
             near.extend(row.path.below(top).map(|_| row.clone()));
             ControlFlow::Continue(())
         });
-        scanned.map_err(errors::ledger)?;
+        scanned?;
 
         let mut lives: Vec<RangeInclusive<u64>> = Vec::new();
         let exclusions = Exclusions::of(self.node, &id)?;

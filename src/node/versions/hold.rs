@@ -4,9 +4,9 @@ use super::Versions;
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::chain::waiting::Behind;
 use crate::node::cluster::Cluster;
-use crate::node::{Node, errors};
 use crate::warning;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::stake::records::hold_key;
@@ -25,7 +25,7 @@ impl<'n> Holds<'n> {
     }
 
     pub(crate) fn get(&self, id: &BucketId) -> Result<Option<api::Hold>> {
-        let stored = self.node.ledger.value(&hold_key(id)).map_err(errors::ledger)?;
+        let stored = self.node.ledger.value(&hold_key(id))?;
         stored.map(|stored| self.described(&stored.value, &stored.txid)).transpose()
     }
 
@@ -51,13 +51,13 @@ impl<'n> Holds<'n> {
             (*own == key).then(|| self.described(&reason.0, &txid))
         });
         let Some(hold) = self.get(id)?.or(pending.transpose()?) else { return Ok(()) };
-        let bucket = self.node.ledger.bucket(id).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(id)?;
         Err(hold.refusal(&bucket.map_or_else(|| id.to_string(), |bucket| bucket.record.name.to_string())))
     }
 
     /// A hold needs no copy of the bucket on this machine. Only a backup may still have a deleted one.
     fn bucket(&self, name: &BucketName) -> Result<BucketId> {
-        match self.node.ledger.bucket_named(name.as_str()).map_err(errors::ledger)? {
+        match self.node.ledger.bucket_named(name.as_str())? {
             Some(bucket) => Ok(bucket.id),
             None => Versions::of(self.node).named(name).or_else(|unknown| self.deleted(name)?.ok_or(unknown)),
         }
@@ -66,14 +66,14 @@ impl<'n> Holds<'n> {
     /// The last deleted bucket with this name, or else the one whose id begins with it.
     fn deleted(&self, wanted: &BucketName) -> Result<Option<BucketId>> {
         let (ledger, wanted) = (&self.node.ledger, wanted.as_str());
-        if let Some(last) = ledger.buckets_ever_named(wanted).map_err(errors::ledger)?.last() {
+        if let Some(last) = ledger.buckets_ever_named(wanted)?.last() {
             return Ok(last.deleted.map(|_| last.id));
         }
         let is_meant = |id: &BucketId| wanted.len() >= api::ID_DIGITS && id.to_string().starts_with(wanted);
-        let Some(id) = ledger.all_buckets().map_err(errors::ledger)?.into_iter().find(is_meant) else {
+        let Some(id) = ledger.all_buckets()?.into_iter().find(is_meant) else {
             return Ok(None);
         };
-        Ok(ledger.bucket(&id).map_err(errors::ledger)?.filter(|bucket| bucket.record.closed).map(|bucket| bucket.id))
+        Ok(ledger.bucket(&id)?.filter(|bucket| bucket.record.closed).map(|bucket| bucket.id))
     }
 
     /// # Errors
@@ -108,7 +108,7 @@ impl<'n> Holds<'n> {
             );
         }
         let id = self.bucket(name)?;
-        let bucket = self.node.ledger.bucket(&id).map_err(errors::ledger)?;
+        let bucket = self.node.ledger.bucket(&id)?;
         bucket.iter().try_for_each(|bucket| Cluster::of(self.node).expect_home(bucket))?;
         let Behind(behind) = self.node.wait_for_queued(Some((name, &BucketPath::ROOT)));
 

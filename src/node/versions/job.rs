@@ -7,8 +7,8 @@ use crate::api::lines::Watch;
 use crate::api::{self, VersionsMode};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::exclusions::Exclusions;
-use crate::node::{Node, errors};
 use parking_lot::MutexGuard;
 use std::cell::{Cell, OnceCell};
 use std::ops::{ControlFlow, Range};
@@ -66,12 +66,12 @@ pub(super) fn visiting(
         result = step;
         if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
-    visited.map_err(errors::ledger).and(result)
+    visited.map_err(Error::from).and(result)
 }
 
 /// Whether the transaction at this place has removed a file, and not replaced it.
 pub(super) fn is_removal(ledger: &Ledger, index: u64) -> Result<bool> {
-    let transaction = ledger.transaction_at(index).map_err(errors::ledger)?.and_then(|logged| logged.transaction);
+    let transaction = ledger.transaction_at(index)?.and_then(|logged| logged.transaction);
     let op = transaction.as_ref().and_then(|it| it.file()).map(|change| &change.op);
     Ok(matches!(op, Some(FileOp::Remove { .. } | FileOp::Rmdir { .. })))
 }
@@ -110,7 +110,7 @@ impl<'a> Job<'a> {
         turn: Option<MutexGuard<'a, ()>>,
     ) -> Result<Job<'a>> {
         let node = versions.node;
-        let bucket = node.ledger.bucket(&repository.id).map_err(errors::ledger)?;
+        let bucket = node.ledger.bucket(&repository.id)?;
         let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "the ledger does not know this bucket"))?;
         let name = BucketName::new(bucket.record.name.as_str())?;
         let (progress, stopped) = Default::default();
@@ -198,12 +198,12 @@ impl<'a> Job<'a> {
     pub(super) fn past(&self) -> Result<Past> {
         let go_on =
             &mut |_| if self.advance(0, 0).is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) };
-        self.ledger.past(&self.bucket.id, go_on).map_err(errors::ledger)?.ok_or_else(stopped)
+        self.ledger.past(&self.bucket.id, go_on)?.ok_or_else(stopped)
     }
 
     /// Whether the local packs have a content.
     pub(super) fn is_here(&self, size: u64, blake3: &[u8; 32]) -> Result<bool> {
-        self.repository.packs.is_kept(size, blake3).map_err(errors::fs)
+        Ok(self.repository.packs.is_kept(size, blake3)?)
     }
 
     /// Whether they or a store have it.
@@ -273,7 +273,7 @@ impl<'a> Job<'a> {
                 page.push(row.clone());
                 ControlFlow::Continue(())
             });
-            scanned.map_err(errors::ledger)?;
+            scanned?;
             let Some(last) = page.last() else { return Ok(()) };
             from = last.index + 1;
             self.advance(0, 0)?;

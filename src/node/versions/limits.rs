@@ -6,7 +6,6 @@ use super::repository::Repository;
 use super::settings::Source;
 use crate::api::VersionsMode;
 use crate::error::Result;
-use crate::node::errors;
 use std::sync::atomic::Ordering;
 use wizefs_fs::packs::Allowance;
 use wizefs_ledger::stake::records::hold_key;
@@ -79,8 +78,7 @@ impl Repository {
     pub(super) fn dropping(&self) -> Result<Dropping> {
         // A hold counts from when it is stated, until its end is final.
         let key = hold_key(&self.id);
-        let is_held = self.ledger.pending_value(&key).map_err(errors::ledger)?.is_some()
-            || self.ledger.value(&key).map_err(errors::ledger)?.is_some();
+        let is_held = self.ledger.pending_value(&key)?.is_some() || self.ledger.value(&key)?.is_some();
         Ok(if is_held || self.settings().source != Source::File {
             Dropping::Nothing
         } else if self.protections.load(Ordering::Acquire) > 0 {

@@ -4,7 +4,6 @@ use super::order::Life;
 use super::thinning::Period;
 use crate::api;
 use crate::error::Result;
-use crate::node::errors;
 use jiff::tz::TimeZone;
 use std::collections::HashMap;
 use std::ops::ControlFlow;
@@ -30,7 +29,7 @@ pub(in crate::node) struct Lives<'a> {
 impl<'a> Lives<'a> {
     pub(in crate::node) fn of(ledger: &'a Ledger, past: &'a Past) -> Result<Lives<'a>> {
         let zone = TimeZone::system();
-        let creation = ledger.transaction(&past.bucket()).map_err(errors::ledger)?;
+        let creation = ledger.transaction(&past.bucket())?;
         let first_day_us = Period::Day.start_us(&zone, creation.map_or(0, |creation| creation.time_us));
         Ok(Lives { ledger, past, zone, first_day_us, births: HashMap::new() })
     }
@@ -55,9 +54,9 @@ impl<'a> Lives<'a> {
     }
 
     fn birth(&self, blake3: &[u8; 32]) -> Result<Option<Birth>> {
-        let puts = self.past.puts_with_hash(self.ledger, &api::hex(blake3)).map_err(errors::ledger)?;
+        let puts = self.past.puts_with_hash(self.ledger, &api::hex(blake3))?;
         let Some(first) = puts.first() else { return Ok(None) };
-        let Some(put) = self.ledger.transaction_at(*first).map_err(errors::ledger)? else { return Ok(None) };
+        let Some(put) = self.ledger.transaction_at(*first)? else { return Ok(None) };
 
         let is_adopted = put.transaction.as_ref().and_then(|it| it.file()).is_some_and(|it| it.cause == Cause::Import);
         Ok(Some(Birth { time_us: put.time_us, is_adopted }))
@@ -67,7 +66,7 @@ impl<'a> Lives<'a> {
 /// Whether a content that a bucket has now is established. A program waits for this answer, so a failure means no.
 pub(super) fn is_established(ledger: &Ledger, bucket: &BucketId, blake3: &[u8; 32]) -> bool {
     let life = || -> Result<Life> {
-        match ledger.past(bucket, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)? {
+        match ledger.past(bucket, &mut |_| ControlFlow::Continue(()))? {
             Some(past) => Lives::of(ledger, &past)?.until(blake3, api::now_us()),
             None => Ok(Life::default()),
         }

@@ -3,8 +3,7 @@
 use super::job::Job;
 use super::tally::content_put;
 use super::{Versions, rows};
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::node::snapshots::{Record, Snapshot, Snapshots};
 use crate::offsite::notes;
 use rustix::io::Errno;
@@ -49,7 +48,7 @@ pub(in crate::node) fn if_kept<T>(read: FsResult<T>) -> Result<Option<T>> {
     match read {
         Ok(value) => Ok(Some(value)),
         Err(error) if is_not_kept(&error) => Ok(None),
-        Err(error) => Err(errors::fs(error)),
+        Err(error) => Err(Error::from(error)),
     }
 }
 
@@ -68,7 +67,7 @@ impl Versions<'_> {
 
     /// Keep a content that another machine has sent.
     pub(in crate::node) fn store(&self, id: &BucketId, content: &mut dyn std::io::Read) -> Result<()> {
-        self.repository(id)?.packs.store_version(content).map_err(errors::fs)
+        Ok(self.repository(id)?.packs.store_version(content)?)
     }
 }
 
@@ -160,7 +159,7 @@ impl<'a> Marker<'a> {
             match rows::get::<Added>(self.job.ledger, &rows::key(&self.job.bucket.id, rows::MANIFEST, &head.blake3))? {
                 Some((base, added)) if self.marked.parts.contains(&base) => {
                     for (part, inode) in added {
-                        self.mark(part, inode).map_err(errors::fs)?;
+                        self.mark(part, inode)?;
                     }
                 }
                 _ => self.walk(head, false)?,
@@ -195,7 +194,7 @@ impl<'a> Marker<'a> {
         match walked {
             // Another machine has stated something that is no manifest.
             Err(FsError::Damaged(_)) => Ok(()),
-            walked => walked.map_err(errors::fs),
+            walked => walked.map_err(Error::from),
         }
     }
 }
@@ -212,7 +211,7 @@ impl Job<'_> {
     /// The files whose earlier extended attributes are being erased.
     pub(super) fn erased_inodes(&self) -> Result<HashSet<u64>> {
         let rows = notes::scan(self.ledger, &rows::key(&self.bucket.id, rows::ERASED_XATTRS, &[]));
-        Ok(rows.map_err(errors::ledger)?.iter().filter_map(|(key, _)| inode_in(key)).collect())
+        Ok(rows?.iter().filter_map(|(key, _)| inode_in(key)).collect())
     }
 
     /// The inodes that the file of a version has had.
@@ -269,7 +268,7 @@ impl Job<'_> {
         let found = match Manifest::open(head, &load).and_then(|manifest| manifest.find(path.as_bytes(), &load)) {
             // A store that has this manifest looks into it when it follows the erasure.
             Err(error) if is_out_of_reach(&error) => None,
-            found => found.map_err(errors::fs)?,
+            found => found?,
         };
         Ok(found.map(|entry| (self.erased_key(entry.metadata.inode), Some(Vec::new()))))
     }

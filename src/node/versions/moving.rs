@@ -6,7 +6,6 @@ use super::tally::Tally;
 use super::{Versions, rows, unwatched};
 use crate::api::VersionsMode;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::peer::copying::HomeSettings;
 use wizefs_ledger::stake::records;
 use wizefs_ledger::{BucketId, Draft, Pair, Statement, TxId};
@@ -36,7 +35,7 @@ impl Versions<'_> {
     }
 
     pub(in crate::node) fn note_home_settings(&self, id: &BucketId, settings: HomeSettings) -> Result<()> {
-        self.node.ledger.write_local(&[rows::set(home_key(id), &settings)?]).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&[rows::set(home_key(id), &settings)?])?)
     }
 
     fn are_settings_stated(&self) -> bool {
@@ -45,7 +44,7 @@ impl Versions<'_> {
 
     /// The settings on the chain, also if they are pending. A value that cannot be read states nothing.
     fn stated_settings(&self, id: &BucketId) -> Result<Option<HomeSettings>> {
-        let value = self.node.ledger.pending_value(&chain_key(id)).map_err(errors::ledger)?;
+        let value = self.node.ledger.pending_value(&chain_key(id))?;
         Ok(value.and_then(|value| serde_json::from_slice(&value.value).ok()))
     }
 
@@ -75,7 +74,7 @@ impl Versions<'_> {
         let (sent, stated) = (self.sent_settings(id)?, self.stated_settings(id)?);
         let defaults = (sent.is_none() && self.are_settings_stated()).then_some(DEFAULTS);
         sent.into_iter().chain(stated.or(defaults)).try_for_each(|home| self.raise_settings(id, home))?;
-        self.node.ledger.write_local(&[(home_key(id), None)]).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&[(home_key(id), None)])?)
     }
 
     /// No setting is lowered, because that could erase versions.
@@ -101,7 +100,7 @@ impl Versions<'_> {
 
     /// Whether the user of this machine has erased a version with `forget`.
     pub(in crate::node) fn is_forgotten(&self, id: &BucketId, put: &TxId) -> Result<bool> {
-        Ok(self.node.ledger.local(&rows::forgotten(id, put)).map_err(errors::ledger)?.is_some())
+        Ok(self.node.ledger.local(&rows::forgotten(id, put))?.is_some())
     }
 
     /// Count the history again, because versions have come from other machines.

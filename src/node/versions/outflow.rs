@@ -1,7 +1,6 @@
 //! Keeps the outboxes of a store small: whoever fills them pauses for an upload.
 
 use crate::error::{Error, Result};
-use crate::node::errors;
 use crate::offsite::Stop;
 use std::ops::ControlFlow;
 use wizefs_fs::error::FsResult;
@@ -66,7 +65,7 @@ impl<'a> Outflow<'a> {
         self.uploader.expect_running()?;
         let batch = match self.batch {
             Some(batch) => batch,
-            None => *self.batch.insert(BATCH_BYTES.min(packs.capacity(u64::MAX).map_err(errors::fs)? / 2)),
+            None => *self.batch.insert(BATCH_BYTES.min(packs.capacity(u64::MAX)? / 2)),
         };
         if self.added >= batch {
             self.uploader.upload()?;

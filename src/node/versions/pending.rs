@@ -6,7 +6,6 @@ use super::order::{Backup, Rank, Version, rank};
 use crate::api;
 use crate::clock::age;
 use crate::error::Result;
-use crate::node::errors;
 use crate::node::past::ledger_with_pending;
 use std::ops::ControlFlow;
 use wizefs_ledger::Replaced;
@@ -26,7 +25,7 @@ impl Job<'_> {
         if std::ptr::eq(&*preview, self.ledger) {
             return Ok(Vec::new());
         }
-        let past = preview.past(&self.bucket.id, &mut |_| ControlFlow::Continue(())).map_err(errors::ledger)?;
+        let past = preview.past(&self.bucket.id, &mut |_| ControlFlow::Continue(()))?;
         let Some(past) = past else { return Ok(Vec::new()) };
 
         let (kept_days, now_us) = (self.repository.settings().kept_days(), api::now_us());

@@ -5,7 +5,6 @@ use super::repository::Repository;
 use super::retention::Retention;
 use super::{Versions, unwatched};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -102,13 +101,13 @@ impl Versions<'_> {
                 return Ok(());
             }
 
-            let file = fs.stored().open_verified(stored, content.0, &content.1).map_err(errors::fs)?;
+            let file = fs.stored().open_verified(stored, content.0, &content.1)?;
             let packs = &repository.packs;
             let stored = match may_exceed {
                 true => packs.store_version(&mut file.reader()),
                 false => packs.store(&mut file.reader(), u64::MAX),
             };
-            stored.map_err(errors::fs)
+            stored.map_err(Error::from)
         };
         keep().inspect_err(|error| tracing::debug!(%error, "a file cannot be kept")).is_ok()
     }

@@ -15,7 +15,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
 use crate::node::buckets::kept::KeptFolder;
 use crate::node::copies::Copies;
-use crate::node::errors;
 use crate::offsite::format::{Changes, PackName, StoredPack};
 use crate::offsite::notes::Erased;
 use crate::offsite::rebuild::Contents;
@@ -102,7 +101,7 @@ impl<'n> Versions<'n> {
     pub(super) fn recount_soon(&self, id: &BucketId) -> Result<()> {
         if self.mode(id) == VersionsMode::On {
             let row = (rows::key(id, rows::RECOUNT, &[]), Some(Vec::new()));
-            self.node.ledger.write_local(&[row]).map_err(errors::ledger)?;
+            self.node.ledger.write_local(&[row])?;
             self.changed(id);
         }
         Ok(())
@@ -131,17 +130,17 @@ impl Remote<'_> {
         let mut rows: Vec<Row> = Vec::new();
         for id in contents.packs.keys().map(|pack| pack.bucket).collect::<BTreeSet<_>>() {
             let own = replica::sizes(contents.packs.iter().filter(|(pack, _)| pack.bucket == id));
-            imports.insert(id, Import::new(Box::new(Index::of_store(ledger, slot, &id)), &own).map_err(errors::fs)?);
+            imports.insert(id, Import::new(Box::new(Index::of_store(ledger, slot, &id)), &own)?);
             rows.push(Sent::new().row(slot, &id)?);
         }
         for changes in std::iter::once(Ok(former)).chain(contents.changes()) {
             for (bucket, rows) in changes?.rows {
-                imports.get_mut(&bucket).map_or(Ok(()), |import| import.add(&rows)).map_err(errors::fs)?;
+                imports.get_mut(&bucket).map_or(Ok(()), |import| import.add(&rows))?;
             }
         }
-        imports.into_values().try_for_each(Import::finish).map_err(errors::fs)?;
+        imports.into_values().try_for_each(Import::finish)?;
         rows.extend(contents.packs.iter().map(|(pack, stored)| Remote::row(slot, pack, Some(stored))));
-        ledger.write_local(&rows).map_err(errors::ledger)
+        Ok(ledger.write_local(&rows)?)
     }
 
     fn ledger(&self) -> &Arc<Ledger> {
@@ -172,7 +171,7 @@ impl Remote<'_> {
                     }
                     ControlFlow::Break(())
                 });
-                scanned.map_err(errors::ledger)?;
+                scanned?;
             }
         }
         ids.into_iter().map(|id| Ok((id, self.packs(&id)?))).collect()
@@ -227,7 +226,7 @@ impl Remote<'_> {
         stop: &Stop,
         work: impl FnOnce(&Job<'_>, &Replica) -> Result<T>,
     ) -> Result<Option<T>> {
-        if self.ledger().bucket(id).map_err(errors::ledger)?.is_none() || !self.versions.has_versions(id) {
+        if self.ledger().bucket(id)?.is_none() || !self.versions.has_versions(id) {
             return Ok(None);
         }
         let (repository, replica) = (self.versions.repository(id)?, self.replica(id)?);
@@ -271,7 +270,7 @@ impl Remote<'_> {
                 }
                 replica.request_survey()?;
                 let carried = Sender::carry(Intake::new(job, replica, outflow), keep);
-                replica.packs.sync().map_err(errors::fs).and(carried)
+                replica.packs.sync().map_err(Error::from).and(carried)
             })?;
         }
         Ok(())
@@ -325,12 +324,12 @@ impl Remote<'_> {
     pub(crate) fn give_up(&self, id: &BucketId) -> Result<()> {
         let replica = self.replica(id)?;
         if replica.packs.bytes() > 0 {
-            replica.packs.erase().map_err(errors::fs)?;
+            replica.packs.erase()?;
             replica.save(&Sent::new())?;
-        } else if self.slot.has_rows(self.ledger(), Table::Pack, &id.0).map_err(errors::ledger)? {
+        } else if self.slot.has_rows(self.ledger(), Table::Pack, &id.0)? {
             return Ok(());
-        } else if self.slot.has_rows(self.ledger(), Table::Sent, &id.0).map_err(errors::ledger)? {
-            self.ledger().write_local(&[(self.slot.key(Table::Sent, &id.0), None)]).map_err(errors::ledger)?;
+        } else if self.slot.has_rows(self.ledger(), Table::Sent, &id.0)? {
+            self.ledger().write_local(&[(self.slot.key(Table::Sent, &id.0), None)])?;
         }
         self.versions.reload_replica(self.slot, id);
         Ok(())
@@ -386,7 +385,7 @@ impl Remote<'_> {
             };
             super::job::visiting(|step| {
                 rebuilt
-                    .entries(&id, &mut |_, entry| step(entry.hashed().map_or(Ok(()), &mut count).map_err(errors::fs)))
+                    .entries(&id, &mut |_, entry| step(entry.hashed().map_or(Ok(()), &mut count).map_err(Error::from)))
             })?;
 
             let has_same_packs = replica::stored(self.ledger(), self.slot, Some(&id))?
@@ -401,11 +400,11 @@ impl Remote<'_> {
     /// Whether the bytes of a former pack may have a part of a file that was present at this position of the log.
     pub(crate) fn has_present(&self, id: &BucketId, end: u64, pack: &[u8], stop: &Stop) -> Result<bool> {
         let has_present = self.with_job(id, stop, |job, replica| {
-            let (sweep, past) = (replica.packs.sweep(Purpose::Room).map_err(errors::fs)?, job.past()?);
+            let (sweep, past) = (replica.packs.sweep(Purpose::Room)?, job.past()?);
             job.each_present(&past, end.min(past.end()), &mut |file| {
-                sweep.mark(file.size, &file.blake3).map_err(errors::fs)
+                sweep.mark(file.size, &file.blake3).map_err(Error::from)
             })?;
-            sweep.has_mark_in(pack).map_err(errors::fs)
+            sweep.has_mark_in(pack).map_err(Error::from)
         })?;
         // All of an archive is present.
         Ok(has_present.unwrap_or(true))
@@ -419,7 +418,7 @@ impl Remote<'_> {
                 let mut bytes = 0;
                 for (size, blake3) in job.versions_only_in(replica)? {
                     let counts = packs.map_or(Ok(true), |packs| replica.packs.uses_any(size, &blake3, packs));
-                    bytes += if counts.map_err(errors::fs)? { size } else { 0 };
+                    bytes += if counts? { size } else { 0 };
                 }
                 Ok(bytes)
             })?;

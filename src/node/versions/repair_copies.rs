@@ -3,8 +3,7 @@
 use super::budget::Copies;
 use super::job::{Job, Present};
 use super::tally::{Class, Obstacle, Unkept, Update};
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::node::files::stored::StoredFiles;
 use crate::peer::Wanted;
 use std::collections::HashSet;
@@ -43,7 +42,7 @@ impl<'a> RepairCopies<'a> {
             present.insert(blake3);
             let key_file = job.is_key_file(path).then_some((size, blake3));
             for (size, blake3) in job.needed_for_repair(entry, path)?.into_iter().chain(key_file) {
-                sweep.mark(size, &blake3).map_err(errors::fs)?;
+                sweep.mark(size, &blake3)?;
             }
             if job.is_here(size, &blake3)? {
                 all.push(RepairCopy { path: path.clone(), size, blake3, put: entry.content_txid() });
@@ -95,7 +94,7 @@ impl<'a> RepairCopies<'a> {
         let mut update = Update::new(self.job);
         let mut given_up = GivenUp::default();
         for copy in going {
-            let entry = self.job.ledger.entry(&self.job.bucket.id, &copy.path).map_err(errors::ledger)?;
+            let entry = self.job.ledger.entry(&self.job.bucket.id, &copy.path)?;
             let path = crate::name::bucket_path(copy.path.as_bytes())?;
             let is_at_rest = files.as_ref().is_some_and(|files| !files.is_changing(&path));
             let is_there = entry.as_ref().and_then(Entry::hashed) == Some((copy.size, copy.blake3));
@@ -114,11 +113,11 @@ impl<'a> RepairCopies<'a> {
     }
 
     fn cost(&self, copy: &RepairCopy) -> Result<u64> {
-        Ok(self.sweep.cost(copy.size, &copy.blake3).map_err(errors::fs)?.unwrap_or(0))
+        Ok(self.sweep.cost(copy.size, &copy.blake3)?.unwrap_or(0))
     }
 
     fn mark_unless(&self, copy: &RepairCopy, may_go: bool) -> Result<()> {
-        if may_go { Ok(()) } else { self.sweep.mark(copy.size, &copy.blake3).map_err(errors::fs) }
+        if may_go { Ok(()) } else { self.sweep.mark(copy.size, &copy.blake3).map_err(Error::from) }
     }
 }
 

@@ -4,8 +4,7 @@
 //! replaced content adds the bytes that its successor lacks.
 
 use super::job::{Effort, Job, PAGE};
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use borsh::{BorshDeserialize, BorshSerialize};
 use wizefs_ledger::Entry;
 
@@ -39,10 +38,10 @@ impl Job<'_> {
         let Some(known) = self.repository.retention().replaced else { return self.measure_replaced() };
         let past = self.past()?;
         let mut scale = self.repository.packs.scale();
-        let mut add = |(size, blake3): (u64, [u8; 32])| scale.add(size, &blake3).map_err(errors::fs);
+        let mut add = |(size, blake3): (u64, [u8; 32])| scale.add(size, &blake3).map_err(Error::from);
 
         self.each_replaced(&past, known.until..past.end(), &mut |row| {
-            let successor = self.ledger.entry(&self.bucket.id, &row.path).map_err(errors::ledger)?;
+            let successor = self.ledger.entry(&self.bucket.id, &row.path)?;
             successor.as_ref().and_then(Entry::hashed).map_or(Ok(0), &mut add).map(drop)
         })?;
 

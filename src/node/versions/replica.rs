@@ -9,7 +9,6 @@ use super::fetcher::Fetcher;
 use super::rows::{self, Index};
 use crate::api::now_us;
 use crate::error::Result;
-use crate::node::errors;
 use crate::offsite::format::{PackName, StoredPack};
 use crate::offsite::{Slot, Table, settings};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -90,20 +89,20 @@ pub(super) struct Stores {
 
 /// The packs that the steps of a store name, of one bucket or of all.
 pub(super) fn stored(ledger: &Ledger, slot: Slot, id: Option<&BucketId>) -> Result<BTreeMap<PackName, StoredPack>> {
-    let rows = slot.scan(ledger, Table::Pack, id.map_or(&[], |id| &id.0)).map_err(errors::ledger)?;
+    let rows = slot.scan(ledger, Table::Pack, id.map_or(&[], |id| &id.0))?;
     Ok(rows.iter().filter_map(|(key, row)| Some((PackName::from_key(key)?, borsh::from_slice(row).ok()?))).collect())
 }
 
 /// The packs that have a row in a table, of one bucket or of all.
 pub(super) fn noted(ledger: &Ledger, slot: Slot, table: Table, id: Option<&BucketId>) -> Result<Vec<PackName>> {
-    let rows = slot.scan(ledger, table, id.map_or(&[], |id| &id.0)).map_err(errors::ledger)?;
+    let rows = slot.scan(ledger, table, id.map_or(&[], |id| &id.0))?;
     Ok(rows.iter().filter_map(|(key, _)| PackName::from_key(key)).collect())
 }
 
 /// Open the packs that a store has of a bucket.
 pub(super) fn open_packs(ledger: &Arc<Ledger>, slot: Slot, id: &BucketId, outbox: PathBuf) -> Result<Arc<Packs>> {
     let sizes = sizes(&stored(ledger, slot, Some(id))?);
-    Packs::open(outbox, Box::new(Index::of_store(ledger, slot, id)), &sizes).map_err(errors::fs)
+    Ok(Packs::open(outbox, Box::new(Index::of_store(ledger, slot, id)), &sizes)?)
 }
 
 pub(super) fn sizes<'p>(packs: impl IntoIterator<Item = (&'p PackName, &'p StoredPack)>) -> Vec<(String, u64)> {
@@ -112,7 +111,7 @@ pub(super) fn sizes<'p>(packs: impl IntoIterator<Item = (&'p PackName, &'p Store
 
 impl Replica {
     pub(super) fn has(&self, (size, blake3): Content) -> Result<bool> {
-        self.packs.is_kept(size, &blake3).map_err(errors::fs)
+        Ok(self.packs.is_kept(size, &blake3)?)
     }
 
     pub(super) fn sent(&self) -> Sent {
@@ -121,9 +120,9 @@ impl Replica {
 
     /// The packs are synced first, because the row vouches for them.
     pub(super) fn save(&self, sent: &Sent) -> Result<()> {
-        self.packs.sync().map_err(errors::fs)?;
+        self.packs.sync()?;
         if *sent != self.sent() {
-            self.ledger.write_local(&[sent.row(self.slot, &self.id)?]).map_err(errors::ledger)?;
+            self.ledger.write_local(&[sent.row(self.slot, &self.id)?])?;
             self.sent.lock().clone_from(sent);
         }
         Ok(())
@@ -131,10 +130,10 @@ impl Replica {
 
     /// Write the row before any pack, because the outbox of an archive is found only by it.
     pub(super) fn mark_as_begun(&self) -> Result<()> {
-        if self.slot.has_rows(&self.ledger, Table::Sent, &self.id.0).map_err(errors::ledger)? {
+        if self.slot.has_rows(&self.ledger, Table::Sent, &self.id.0)? {
             return Ok(());
         }
-        self.ledger.write_local(&[self.sent().row(self.slot, &self.id)?]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[self.sent().row(self.slot, &self.id)?])?)
     }
 
     pub(super) fn request_survey(&self) -> Result<()> {
@@ -252,7 +251,7 @@ impl Versions<'_> {
 
     /// Remove the packs that readers have fetched.
     pub(super) fn clear_caches(&self, id: &BucketId) -> Result<()> {
-        self.replicas(id)?.iter().try_for_each(|replica| replica.packs.evict_all()).map_err(errors::fs)
+        Ok(self.replicas(id)?.iter().try_for_each(|replica| replica.packs.evict_all())?)
     }
 }
 

@@ -9,7 +9,7 @@ use crate::api::{self, VersionsMode};
 use crate::error::{Result, listed};
 use crate::name::BucketName;
 use crate::node::copies::Copies;
-use crate::node::{PastMounts, Role, errors};
+use crate::node::{PastMounts, Role};
 use crate::terminal::{count, size};
 use crate::warning::{self, Warning};
 use wizefs_fs::BucketPath;
@@ -104,12 +104,11 @@ impl Job<'_> {
     pub(super) fn reply(&self) -> Result<api::VersionsReply> {
         let replaced_bytes = self.replaced_bytes_to_show()?;
         let state = self.versions.state_of(self.repository)?;
-        let since = state.complete_since.map(|height| self.ledger.block(height)).transpose().map_err(errors::ledger)?;
+        let since = state.complete_since.map(|height| self.ledger.block(height)).transpose()?;
         let since_us = match since.flatten() {
             // After a date in the future, each block repeats it.
             Some(block) if block.header.time_us > api::now_us() => {
-                let last =
-                    self.ledger.transaction_at(block.header.log_size.saturating_sub(1)).map_err(errors::ledger)?;
+                let last = self.ledger.transaction_at(block.header.log_size.saturating_sub(1))?;
                 last.map(|last| last.time_us)
             }
             block => block.map(|block| block.header.time_us),
@@ -142,7 +141,7 @@ impl Versions<'_> {
 
     pub(super) fn state_of(&self, repository: &Repository) -> Result<api::VersionsState> {
         let (settings, tally) = (repository.settings(), repository.tally());
-        let has_losses = repository.packs.has_losses().map_err(errors::fs)?;
+        let has_losses = repository.packs.has_losses()?;
         let is_on = settings.mode != VersionsMode::Off;
         if has_losses && is_on {
             self.changed(&repository.id);
@@ -152,7 +151,7 @@ impl Versions<'_> {
         let is_complete = settings.mode == VersionsMode::On && !is_unsure;
         let since = match tally.gap {
             _ if !is_complete || repository.failure.lock().is_some() || self.is_behind(repository, &tally)? => None,
-            Some(index) => self.node.ledger.transaction_at(index).map_err(errors::ledger)?,
+            Some(index) => self.node.ledger.transaction_at(index)?,
             None => self.node.logged(&repository.id)?,
         };
         let missed = if tally.missed_us >= settings.protected_since_us() { tally.missed } else { 0 };
@@ -250,7 +249,7 @@ impl Versions<'_> {
                 Ok(not_kept) => found.extend(not_kept),
                 Err(error) => {
                     // A folder of which the ledger knows nothing belongs to no bucket.
-                    let Some(known) = self.node.ledger.bucket(&id).map_err(errors::ledger)? else { continue };
+                    let Some(known) = self.node.ledger.bucket(&id)? else { continue };
                     let bucket = BucketName::new(known.record.name.as_str())?;
                     found.push(api::NotKept {
                         bucket,

@@ -8,7 +8,6 @@ use super::rows::{self, Index};
 use super::settings::{Settings, Source};
 use super::tally::Tally;
 use crate::error::Result;
-use crate::node::errors;
 use crate::offsite::{Slot, Table};
 use jiff::tz::TimeZone;
 use parking_lot::{Mutex, MutexGuard, RwLock};
@@ -70,12 +69,12 @@ struct OpenContent {
 
 impl Repository {
     pub(super) fn open(ledger: &Arc<Ledger>, id: BucketId, folder: PathBuf) -> Result<Repository> {
-        let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id)), &[]).map_err(errors::fs)?;
+        let packs = Packs::open(folder.clone(), Box::new(Index::new(ledger, &id)), &[])?;
         let key = |tag| rows::key(&id, tag, &[]);
         let tally = rows::get(ledger, &key(rows::TALLY))?;
         let retention = rows::get(ledger, &key(rows::RETENTION))?;
         let is_in_store = Slot::all().any(|slot| slot.has_rows(ledger, Table::Pack, &id.0).is_ok_and(|has| has));
-        let had_packs = packs.bytes() > 0 || packs.has_losses().map_err(errors::fs)? || is_in_store && folder.exists();
+        let had_packs = packs.bytes() > 0 || packs.has_losses()? || is_in_store && folder.exists();
         Ok(Repository {
             id,
             settings: Mutex::new(Settings::load(&folder, had_packs)),
@@ -135,14 +134,14 @@ impl Repository {
             return Ok(());
         }
         with.push(rows::set(rows::key(&self.id, rows::TALLY, &[]), tally)?);
-        self.ledger.write_local(&with).map_err(errors::ledger)?;
+        self.ledger.write_local(&with)?;
         self.tally.lock().clone_from(tally);
         Ok(())
     }
 
     /// Forget what was counted, and count from `tally` on.
     pub(super) fn reset_tally(&self, tally: &Tally) -> Result<()> {
-        self.ledger.clear_local(&rows::key(&self.id, rows::UNKEPT, &[])).map_err(errors::ledger)?;
+        self.ledger.clear_local(&rows::key(&self.id, rows::UNKEPT, &[]))?;
         self.save_tally(tally, vec![(rows::key(&self.id, rows::UNASKED, &[]), None)])
     }
 
@@ -160,7 +159,7 @@ impl Repository {
             return Ok(());
         }
         let row = rows::set(rows::key(&self.id, rows::RETENTION, &[]), &*retention)?;
-        self.ledger.write_local(&[row]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[row])?)
     }
 
     pub(super) fn days(&self) -> Days {
@@ -186,7 +185,7 @@ impl Repository {
 
     /// Stored paths for a message. That may be logged or mailed, so it has none of an encrypted bucket.
     pub(super) fn printable(&self, paths: impl IntoIterator<Item = TreePath>) -> Result<Vec<String>> {
-        let bucket = self.ledger.bucket(&self.id).map_err(errors::ledger)?;
+        let bucket = self.ledger.bucket(&self.id)?;
         let Some(record) = bucket.map(|it| it.record).filter(|it| it.kind != BucketKind::Sealed) else {
             return Ok(Vec::new());
         };

@@ -9,7 +9,6 @@ use super::thinning::{Checkpoint, Period};
 use crate::api::{self, time_of};
 use crate::error::Result;
 use crate::name::BucketName;
-use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
 use wizefs_ledger::{BucketId, Replaced, TreePath};
 
@@ -111,7 +110,7 @@ impl Repository {
 
     pub(super) fn save_checkpoints(&self, checkpoints: &Vec<Checkpoint>) -> Result<()> {
         let row = rows::set(rows::key(&self.id, rows::CHECKPOINTS, &[]), checkpoints)?;
-        self.ledger.write_local(&[row]).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&[row])?)
     }
 
     /// The snapshots of the thinned history, oldest first.
@@ -176,7 +175,7 @@ impl Versions<'_> {
         let mut times: Vec<String> = earlier.into_iter().chain(later).map(|it| time_of(it.time_us)).collect();
 
         if later.is_none() {
-            let last = self.node.ledger.transaction_at(thinned_until - 1).map_err(errors::ledger)?;
+            let last = self.node.ledger.transaction_at(thinned_until - 1)?;
             times.extend(last.map(|last| time_of(last.time_us)));
         }
         Ok(times)

@@ -4,9 +4,8 @@
 use super::job::Job;
 use super::replica::{Content, Replica};
 use super::spooling::fetching_ahead;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::node::buckets::kept::KeptFolder;
-use crate::node::errors;
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -67,7 +66,7 @@ impl Job<'_> {
     fn copy_here(&self, replica: &Replica, (size, blake3): Content) -> Result<()> {
         let pace = &mut |_| self.advance(0, 0).map_or(ControlFlow::Break(()), ControlFlow::Continue);
         let copied = self.repository.packs.copy_from(&replica.packs, size, &blake3, pace);
-        self.advance(0, 0).and(copied.map_err(errors::fs))
+        self.advance(0, 0).and(copied.map_err(Error::from))
     }
 
     pub(super) fn retrieve(&self, replica: &Replica, contents: &[Content]) -> Result<()> {
@@ -77,14 +76,14 @@ impl Job<'_> {
         let mut wanted = replica.packs.wanted();
         let mut bytes = 0;
         for (size, blake3) in contents {
-            bytes += wanted.add(*size, blake3).map_err(errors::fs)?;
+            bytes += wanted.add(*size, blake3)?;
         }
 
-        let spools = [wanted.spool(bytes).map_err(errors::fs)?];
+        let spools = [wanted.spool(bytes)?];
         let copied = fetching_ahead(&spools, || contents.iter().try_for_each(|it| self.copy_here(replica, *it)));
         // A person may have erased one of them meanwhile.
         self.versions.erase_soon(&self.bucket.id, Vec::new())?;
-        copied.and_then(|()| self.repository.packs.sync().map_err(errors::fs))
+        copied.and_then(|()| self.repository.packs.sync().map_err(Error::from))
     }
 
     /// Copy the parts that only this store has, of all manifests.
@@ -118,7 +117,7 @@ impl Job<'_> {
                 }
             }
         }
-        self.repository.packs.sync().map_err(errors::fs)
+        Ok(self.repository.packs.sync()?)
     }
 
     /// Bring the versions here that are within their days, the newest first, as far as no sweep would drop them again.

@@ -7,8 +7,7 @@ use super::manifests::Marker;
 use super::repair_copies::{GivenUp, RepairCopies};
 use super::retention::Dropped;
 use super::thinning::OldVersions;
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use wizefs_fs::packs::{Purpose, Sweep};
 
 struct Contents<'a> {
@@ -63,7 +62,7 @@ impl Job<'_> {
         let staying = if dropping == Dropping::Anything { needed_from..=needed_from } else { 0..=u64::MAX };
         let recent_from = self.recent_from(&past)?.min(needed_from);
 
-        self.mark_undone(&past, &mut |size, blake3| sweep.mark(size, blake3).map_err(errors::fs))?;
+        self.mark_undone(&past, &mut |size, blake3| sweep.mark(size, blake3).map_err(Error::from))?;
         let mut manifests = Marker::begin(self, &sweep)?;
         manifests.mark_from(recent_from.min(*staying.start()))?;
         let copies = RepairCopies::find(self, &sweep, &past)?;
@@ -112,7 +111,7 @@ impl Job<'_> {
         // Packs are rewritten until their unused bytes are at most half of what the sweep has freed of the limit.
         let target = budget.target(usage.exempt());
         let most = target.midpoint(budget.limit(usage.exempt())).min(sweep.marked_bytes() + chosen / 32);
-        sweep.finish(most, &mut |_| std::ops::ControlFlow::Continue(())).map_err(errors::fs)?;
+        sweep.finish(most, &mut |_| std::ops::ControlFlow::Continue(()))?;
         repository.change_retention(|retention| retention.usage = usage)?;
 
         let after = repository.budget();

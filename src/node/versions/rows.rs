@@ -2,7 +2,6 @@
 //! the bucket's folder. The tag `f` is that of [`crate::root::rows::forgotten`]. Earlier formats have used `k`, `p`, `t` and `u`.
 
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::notary::trouble;
 use crate::offsite::{Slot, Table};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -70,12 +69,12 @@ pub(super) fn erasures(ledger: &Ledger) -> Result<Vec<BucketId>> {
         buckets.extend(key[ERASURE.len()..].try_into().ok().map(wizefs_ledger::Hash));
         ControlFlow::Continue(())
     });
-    scanned.map(|()| buckets).map_err(errors::ledger)
+    Ok(scanned.map(|()| buckets)?)
 }
 
 /// A row that cannot be decoded counts as missing.
 pub(super) fn get<T: BorshDeserialize>(ledger: &Ledger, key: &[u8]) -> Result<Option<T>> {
-    Ok(ledger.local(key).map_err(errors::ledger)?.and_then(|value| borsh::from_slice(&value).ok()))
+    Ok(ledger.local(key)?.and_then(|value| borsh::from_slice(&value).ok()))
 }
 
 pub(super) fn set(key: Vec<u8>, value: &impl BorshSerialize) -> Result<wizefs_ledger::Row> {

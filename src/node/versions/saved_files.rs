@@ -8,7 +8,6 @@ use super::{Versions, unwatched};
 use crate::api::VersionsMode;
 use crate::error::Result;
 use crate::node::chain::marks::is_foreign;
-use crate::node::errors;
 use crate::node::files::replaced::{Replaced, SavedFile};
 use crate::node::health::incidents;
 use crate::problem::Code;
@@ -60,13 +59,13 @@ impl Job<'_> {
 
     /// Whether an erasure is about what the ledger had at a path at some time.
     fn stood_in_for_erased(&self, past: &Past, path: &TreePath, time_us: u64, erasing: &Erasing<'_>) -> Result<bool> {
-        let position = past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0);
-        let document = past.document(self.ledger, position, path).map_err(errors::ledger)?;
+        let position = past.end_at_time(self.ledger, time_us)?.unwrap_or(0);
+        let document = past.document(self.ledger, position, path)?;
         let is_its_file = erasing.top.is_some_and(|top| path.below(top).is_some())
             || document.is_some_and(|document| erasing.documents.contains(&document));
 
         // What a copy saves beside a foreign content is the last good one.
-        let recorded = past.entry(self.ledger, position, path).map_err(errors::ledger)?;
+        let recorded = past.entry(self.ledger, position, path)?;
         let put = recorded.filter(|entry| !is_foreign(entry)).map(|entry| entry.content_txid());
         let is_its_version = position < erasing.all_before || put.is_some_and(|put| erasing.puts.contains(&put));
         Ok(is_its_file && is_its_version)

@@ -12,7 +12,6 @@ use super::tally::content_put;
 use crate::error::{Error, Kind, Result};
 use crate::node::buckets::kept::KeptFolder;
 use crate::node::copies::Copies;
-use crate::node::errors;
 use crate::node::files::stored::StoredFiles;
 use crate::node::health::is_hanging;
 use crate::offsite::Slot;
@@ -148,9 +147,9 @@ impl<'a, 'o> Sender<'a, 'o> {
     /// Bring a store up to the last block. It keeps replaced contents for `keep` days.
     pub(super) fn run(intake: Intake<'a, 'o>, keep: Option<u32>) -> Result<()> {
         let (job, replica) = (intake.job, intake.replica);
-        if replica.packs.has_losses().map_err(errors::fs)? {
+        if replica.packs.has_losses()? {
             replica.request_survey()?;
-            replica.packs.clear_losses().map_err(errors::fs)?;
+            replica.packs.clear_losses()?;
         }
 
         let (past, sent) = (job.past()?, replica.sent());
@@ -265,14 +264,14 @@ impl<'a, 'o> Sender<'a, 'o> {
     fn present_at(&self, index: u64, first_path: &TreePath, content: Content) -> Result<Option<(TreePath, Entry)>> {
         let (past, ledger) = (&self.past, self.job.ledger);
         let with_content = |path: TreePath| -> Result<Option<(TreePath, Entry)>> {
-            let entry = past.entry(ledger, self.end, &path).map_err(errors::ledger)?;
+            let entry = past.entry(ledger, self.end, &path)?;
             Ok(entry.filter(|entry| entry.hashed() == Some(content)).map(|entry| (path, entry)))
         };
         if let Some(found) = with_content(first_path.clone())? {
             return Ok(Some(found));
         }
-        let Some(event) = past.events_at(ledger, index).map_err(errors::ledger)?.pop() else { return Ok(None) };
-        past.document_path(ledger, self.end, event.document).map_err(errors::ledger)?.map_or(Ok(None), with_content)
+        let Some(event) = past.events_at(ledger, index)?.pop() else { return Ok(None) };
+        past.document_path(ledger, self.end, event.document)?.map_or(Ok(None), with_content)
     }
 
     /// Send the versions that these transactions have made. Returns the puts of all replaced contents, unless this is a survey.

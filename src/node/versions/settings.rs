@@ -17,7 +17,7 @@ use crate::name::{BucketKind, BucketName};
 use crate::node::buckets::conf::bucket_id;
 use crate::node::cluster::roles::{Roles, Step};
 use crate::node::copies::Copies;
-use crate::node::{PastMounts, errors, past};
+use crate::node::{PastMounts, past};
 use crate::offsite::waiting;
 use crate::registry::BucketConf;
 use serde::{Deserialize, Serialize};
@@ -253,7 +253,7 @@ impl Versions<'_> {
         watch: Watch<'_>,
     ) -> Result<api::VersionsReply> {
         if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
-            self.node.ledger.prepare_erasure().map_err(errors::ledger)?;
+            self.node.ledger.prepare_erasure()?;
         }
         if !request.deleted {
             let id = self.named(name)?;

@@ -7,11 +7,11 @@ use super::{Archives, Versions};
 use crate::api::VersionsMode;
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::Foreign;
 use crate::node::buckets::kept::KeptFolder;
 use crate::node::copies::Copies;
 use crate::node::health::is_hanging;
 use crate::node::snapshots::Snapshots;
-use crate::node::{Foreign, errors};
 use crate::terminal::{count, short};
 use wizefs_ledger::{Bucket, BucketId};
 
@@ -138,9 +138,9 @@ impl Versions<'_> {
     fn files_being_written(&self, name: &BucketName, id: &BucketId) -> Result<Vec<String>> {
         let mut found: Vec<String> = Vec::new();
         let Some(open) = self.node.open_bucket(id) else { return Ok(found) };
-        for path in open.fs_at_once().map_or(Ok(Vec::new()), |fs| fs.unsealed(MOST_OPEN)).map_err(errors::fs)? {
+        for path in open.fs_at_once().map_or(Ok(Vec::new()), |fs| fs.unsealed(MOST_OPEN))? {
             let entry = self.node.ledger.entry(id, &crate::node::files::ledger_paths::tree_path(&path)?);
-            let content = entry.map_err(errors::ledger)?.and_then(|entry| entry.leaf()?.content.file());
+            let content = entry?.and_then(|entry| entry.leaf()?.content.file());
             if content.is_some_and(|(_, blake3)| blake3.is_none()) {
                 // These lines are saved, logged and mailed, so they have no name of an encrypted file.
                 if open.keys.is_some() {

@@ -7,7 +7,6 @@ use super::choice::Choice;
 use super::job::Job;
 use crate::api::{Actor, WhyKept};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::exclusions::Exclusions;
 use crate::who::Records;
 use std::collections::{HashMap, HashSet};
@@ -46,7 +45,7 @@ struct Suspects<'a> {
 
 impl Suspects<'_> {
     fn actors_of(&mut self, change: &Logged) -> Result<&[Actor]> {
-        let record = self.records.of(&self.job.node.attribution, change).map_err(errors::ledger)?;
+        let record = self.records.of(&self.job.node.attribution, change)?;
         Ok(record.map_or(&[][..], |record| &record.by))
     }
 
@@ -57,7 +56,7 @@ impl Suspects<'_> {
     }
 
     fn is_undone_by_restore(&mut self, row: &Replaced) -> Result<bool> {
-        let Some(change) = self.job.ledger.transaction_at(row.index).map_err(errors::ledger)? else { return Ok(false) };
+        let Some(change) = self.job.ledger.transaction_at(row.index)? else { return Ok(false) };
         Ok(self.actors_of(&change)?.iter().any(|actor| actor.restore.is_some()))
     }
 }
@@ -126,7 +125,7 @@ impl Job<'_> {
     fn new_put(&self, past: &Past, row: &Replaced, since: u64) -> Result<Option<(u64, Logged)>> {
         self.advance(0, 0)?;
         let Some(put) = self.node.logged(&row.put)? else { return Ok(None) };
-        let puts = past.puts_with_hash(self.ledger, &crate::api::hex(&row.blake3)).map_err(errors::ledger)?;
+        let puts = past.puts_with_hash(self.ledger, &crate::api::hex(&row.blake3))?;
         let index = put.index.filter(|own| puts.iter().chain([own]).all(|index| *index >= since));
         Ok(index.map(|index| (index, put)))
     }
@@ -145,8 +144,7 @@ impl Job<'_> {
                 return Ok(());
             }
 
-            let successor =
-                self.ledger.transaction_at(row.index).map_err(errors::ledger)?.and_then(|it| it.transaction);
+            let successor = self.ledger.transaction_at(row.index)?.and_then(|it| it.transaction);
             let size = successor.as_ref().and_then(super::tally::content_put).map_or(0, |((size, _), _)| size);
             lineage.has_lost_without_successor |= size == 0;
             lineage.lost.insert(put);

@@ -3,8 +3,7 @@
 use super::Versions;
 use super::manifests::is_not_kept;
 use super::replica::Content;
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::node::snapshots::Snapshots;
 use crate::offsite::Slot;
 use std::collections::BTreeMap;
@@ -39,11 +38,11 @@ impl Versions<'_> {
         let mut lists: BTreeMap<Slot, Wanted> = BTreeMap::new();
         let mut bytes = 0;
         for (size, blake3) in contents {
-            if !local.is_kept(size, &blake3).map_err(errors::fs)?
+            if !local.is_kept(size, &blake3)?
                 && let Some(replica) = self.stores_with(id, (size, blake3))?.first()
             {
                 let wanted = lists.entry(replica.slot).or_insert_with(|| replica.packs.wanted());
-                bytes += wanted.add(size, &blake3).map_err(errors::fs)?;
+                bytes += wanted.add(size, &blake3)?;
             }
         }
         Ok((lists.into_values().collect(), bytes))
@@ -58,7 +57,7 @@ impl Versions<'_> {
         new_files: u64,
     ) -> Result<Vec<Spool>> {
         let (lists, _) = self.wanted(id, contents)?;
-        lists.into_iter().map(|wanted| wanted.spool(new_files).map_err(errors::fs)).collect()
+        lists.into_iter().map(|wanted| wanted.spool(new_files).map_err(Error::from)).collect()
     }
 
     /// The least room for those of these contents that come from a store.

@@ -12,8 +12,7 @@ use super::outflow::Outflow;
 use super::replica::{Leaving, Replica, Sent};
 use super::settings::FormerDays;
 use crate::api::{VersionsMode, now_us};
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::offsite::Table;
 use crate::offsite::notes::Erased;
 use std::collections::HashSet;
@@ -85,7 +84,7 @@ impl Job<'_> {
             return Ok(());
         }
         let past = self.past()?;
-        let mut mark = |size: u64, blake3: &[u8; 32]| sweep.mark(size, blake3).map_err(errors::fs);
+        let mut mark = |size: u64, blake3: &[u8; 32]| sweep.mark(size, blake3).map_err(Error::from);
         self.each_needed(&past, &mut mark)?;
         self.mark_undone(&past, &mut mark)?;
 
@@ -105,7 +104,7 @@ impl Job<'_> {
     fn finish_in_store(&self, replica: &Replica, sweep: Sweep<'_>, outflow: &mut Outflow<'_>) -> Result<()> {
         replica.request_survey()?;
         self.versions.recount_soon(&self.bucket.id)?;
-        outflow.fill(&replica.packs, |pace| sweep.finish(u64::MAX, pace))?.map_err(errors::fs)
+        outflow.fill(&replica.packs, |pace| sweep.finish(u64::MAX, pace))?.map_err(Error::from)
     }
 
     /// Follow the erasures that a store has notes of. Returns whether its packs have no byte of them any more.
@@ -135,10 +134,10 @@ impl Job<'_> {
         let first = sent.erased_before.max(sent.swept_before).min(self.needed_from()?);
         let inodes = notes.iter().flat_map(|note| note.inodes.iter().copied()).collect();
         self.repository.close_contents();
-        let sweep = replica.packs.sweep(Purpose::Erasure).map_err(errors::fs)?;
+        let sweep = replica.packs.sweep(Purpose::Erasure)?;
         self.mark_in_store((replica, &sweep), first, inodes)?;
 
-        let has_unmarked = sweep.has_unmarked().map_err(errors::fs)?;
+        let has_unmarked = sweep.has_unmarked()?;
         if course == Course::Announce && (has_unmarked || !may_erase) {
             // A notice of no bytes is not shown. It only keeps each round under a hold from asking again.
             let bytes =
@@ -173,7 +172,7 @@ impl Job<'_> {
 
         self.repository.close_contents();
         // Only half empty packs are worth their rewriting.
-        let sweep = replica.packs.sweep(Purpose::Room).map_err(errors::fs)?;
+        let sweep = replica.packs.sweep(Purpose::Room)?;
         self.mark_in_store((replica, &sweep), first, HashSet::new())?;
 
         // Another machine may have begun a hold meanwhile.

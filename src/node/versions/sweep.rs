@@ -10,9 +10,8 @@ use super::limits::Dropping;
 use super::tally::{Update, content_put};
 use crate::api;
 use crate::clock::DAY;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::node::chain::marks::{Marks, is_foreign};
-use crate::node::errors;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 use wizefs_fs::packs::{Purpose, Sweep};
@@ -26,7 +25,7 @@ impl Job<'_> {
 
     /// The position of the first change that is at most `days` old, by the clock or by the dates on which the node has run.
     pub(super) fn first_of_days(&self, past: &Past, days: u32) -> Result<u64> {
-        let position_at = |time_us| Ok(past.end_at_time(self.ledger, time_us).map_err(errors::ledger)?.unwrap_or(0));
+        let position_at = |time_us| Ok(past.end_at_time(self.ledger, time_us)?.unwrap_or(0));
         let by_dates = match self.repository.days().beginning_of_last(days) {
             Beginning::Position(position) => position,
             Beginning::Time(time_us) => position_at(time_us)?,
@@ -60,7 +59,7 @@ impl Job<'_> {
             first = (!self.is_key_file(&row.path)).then_some(row.index);
             if first.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        scanned.map(|()| first).map_err(errors::ledger)
+        Ok(scanned.map(|()| first)?)
     }
 
     /// Whether the oldest replaced content that may still be kept need not stay, in a bucket that keeps only present ones.
@@ -80,7 +79,7 @@ impl Job<'_> {
     /// The same, but the caller judges the contents of these pending puts.
     pub(super) fn begin_sweep_without(&self, purpose: Purpose, judged: &HashSet<TxId>) -> Result<(Sweep<'_>, Past)> {
         self.repository.close_contents();
-        let sweep = self.repository.packs.sweep(purpose).map_err(errors::fs)?;
+        let sweep = self.repository.packs.sweep(purpose)?;
         self.drain()?;
 
         // What is sealed after this look is in the past below.
@@ -88,7 +87,7 @@ impl Job<'_> {
             if transaction.file().is_some_and(|file| file.bucket == self.bucket.id)
                 && let Some(((size, blake3), _)) = content_put(transaction)
             {
-                sweep.mark_pending(size, &blake3).map_err(errors::fs)?;
+                sweep.mark_pending(size, &blake3)?;
             }
         }
         Ok((sweep, self.past()?))
@@ -99,7 +98,7 @@ impl Job<'_> {
         // A bucket that is being opened is in no table yet, and its recovery may have reported changes.
         drop(self.node.opening.lock());
         match self.node.open_bucket(&self.bucket.id) {
-            Some(open) => open.fs().map_or(Ok(()), |fs| fs.drain()).map_err(errors::fs),
+            Some(open) => open.fs().map_or(Ok(()), |fs| fs.drain()).map_err(Error::from),
             None => Ok(()),
         }
     }
@@ -107,7 +106,7 @@ impl Job<'_> {
     /// A sweep that has marked only what the present files need, for questions about that.
     pub(super) fn mark_present(&self) -> Result<Sweep<'_>> {
         let (sweep, past) = self.begin_sweep(Purpose::Room)?;
-        self.each_needed(&past, |size, blake3| sweep.mark(size, blake3).map_err(errors::fs))?;
+        self.each_needed(&past, |size, blake3| sweep.mark(size, blake3).map_err(Error::from))?;
         Ok(sweep)
     }
 

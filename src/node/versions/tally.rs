@@ -8,7 +8,6 @@ use super::lives::Lives;
 use super::{Holds, rows};
 use crate::api::VersionsMode;
 use crate::error::Result;
-use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, HashSet};
 use std::ops::ControlFlow;
@@ -172,7 +171,7 @@ impl<'a> Update<'a> {
                 is_found |= !self.rows.contains_key(key);
                 if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             });
-            scanned.map_err(errors::ledger)?;
+            scanned?;
         }
         Ok(is_found)
     }
@@ -246,14 +245,14 @@ impl<'a> Update<'a> {
             page.extend(borsh::from_slice::<Unkept>(value).ok());
             if page.len() < PAGE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        scanned.map(|()| page).map_err(errors::ledger)
+        Ok(scanned.map(|()| page)?)
     }
 
     /// The packs are synced first, because a row may go for records that are only in memory so far.
     pub(super) fn write(&mut self) -> Result<()> {
         self.report_lost()?;
         if !self.rows.is_empty() {
-            self.job.repository.packs.sync().map_err(errors::fs)?;
+            self.job.repository.packs.sync()?;
         }
         let encode = |(key, row): (Vec<u8>, Option<Unkept>)| match row {
             Some(row) => rows::set(key, &row),
@@ -278,10 +277,10 @@ impl Job<'_> {
         // Whatever is imported after this moment comes after `end`.
         let is_importing = self.node.conf(&self.name).is_ok_and(|conf| conf.importing);
         let Some(end) = self.countable_until()? else { return Ok(()) };
-        if self.repository.packs.has_losses().map_err(errors::fs)? {
+        if self.repository.packs.has_losses()? {
             update.tally.needs_survey = true;
             update.write()?;
-            self.repository.packs.clear_losses().map_err(errors::fs)?;
+            self.repository.packs.clear_losses()?;
         }
         if update.tally.needs_survey {
             self.survey(&mut update)?;
@@ -386,7 +385,7 @@ impl Job<'_> {
             }
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger)
+        Ok(visited?)
     }
 
     /// Count the transactions before `end`. Returns false if replaced contents may still arrive.
@@ -437,8 +436,7 @@ impl Job<'_> {
 
     /// The place of the put that has replaced a content with the same one, as after `chmod`.
     pub(super) fn repeated_by(&self, replaced: &Replaced) -> Result<Option<u64>> {
-        let transaction =
-            self.ledger.transaction_at(replaced.index).map_err(errors::ledger)?.and_then(|it| it.transaction);
+        let transaction = self.ledger.transaction_at(replaced.index)?.and_then(|it| it.transaction);
         let is_same =
             transaction.as_ref().and_then(content_put).is_some_and(|((_, blake3), _)| blake3 == replaced.blake3);
         Ok(is_same.then_some(replaced.index))
@@ -474,8 +472,8 @@ impl Job<'_> {
 
     /// Whether a content is only what a snapshot has seen of a file that was still growing, as in a long copy.
     fn is_beginning(&self, past: &Past, put: u64, replaced: &Replaced) -> Result<bool> {
-        let events = past.events_at(self.ledger, put).map_err(errors::ledger)?;
-        let next = self.ledger.transaction_at(replaced.index).map_err(errors::ledger)?.and_then(|it| it.transaction);
+        let events = past.events_at(self.ledger, put)?;
+        let next = self.ledger.transaction_at(replaced.index)?.and_then(|it| it.transaction);
         let has_grown = next.as_ref().and_then(content_put).is_some_and(|((size, _), _)| size > replaced.size);
         Ok(has_grown && events.iter().any(|event| !event.is_finished))
     }

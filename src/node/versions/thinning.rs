@@ -14,7 +14,6 @@ use super::retention::Dropped;
 use super::tally::Update;
 use crate::api;
 use crate::error::Result;
-use crate::node::errors;
 use borsh::{BorshDeserialize, BorshSerialize};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
@@ -151,7 +150,7 @@ impl Job<'_> {
 
         for period in [Period::Month, Period::Day, Period::Hour] {
             let ends = past.period_ends(self.ledger, unthinned.start, &|time_us| period.start_us(&zone, time_us));
-            for (end, time_us) in ends.map_err(errors::ledger)? {
+            for (end, time_us) in ends? {
                 self.advance(0, 0)?;
                 if period != Period::Month && end > unthinned.end {
                     break;
@@ -161,8 +160,7 @@ impl Job<'_> {
 
                 let complete = gaps.complete_before(self.snapshots(), kept_end, period.start_us(&zone, time_us))?;
                 let (kept_end, time_us) = complete.map_or((kept_end, time_us), |it| (it.index + 1, it.time_us));
-                let is_empty =
-                    past.children(self.ledger, kept_end, &self.bucket.id, b"", 1).map_err(errors::ledger)?.is_empty();
+                let is_empty = past.children(self.ledger, kept_end, &self.bucket.id, b"", 1)?.is_empty();
                 if !is_empty {
                     checkpoints.push(Checkpoint { period, end, kept_end, time_us, is_complete: true });
                 }
@@ -258,7 +256,7 @@ impl<'a> OldVersions<'a> {
         let mut bytes = 0;
         for Old { row, .. } in versions.iter().map(|at| &self.all[*at]) {
             self.job.advance(0, 0)?;
-            bytes += scale.add(row.size, &row.blake3).map_err(errors::fs)?;
+            bytes += scale.add(row.size, &row.blake3)?;
         }
         Ok(bytes)
     }
@@ -270,7 +268,7 @@ impl<'a> OldVersions<'a> {
             return Ok(false);
         }
         for Old { row, .. } in versions.iter().map(|at| &self.all[*at]) {
-            self.sweep.mark(row.size, &row.blake3).map_err(errors::fs)?;
+            self.sweep.mark(row.size, &row.blake3)?;
         }
         Ok(true)
     }

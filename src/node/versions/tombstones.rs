@@ -7,7 +7,6 @@ use super::job::Job;
 use super::{Remote, Versions, rows};
 use crate::api::now_us;
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::snapshots::Record;
 use crate::offsite::notes::Erased;
 use parking_lot::Mutex;
@@ -68,8 +67,7 @@ impl Versions<'_> {
     fn each_tombstone_record(&self, id: &BucketId, mut visit: impl FnMut(Logged, &[u8]) -> Result<()>) -> Result<()> {
         let prefix = [ERASED, &id.0].concat();
         let mut from = prefix.clone();
-        while let Some((key, stored)) =
-            self.node.ledger.nearest_value(&from, Direction::Forward).map_err(errors::ledger)?
+        while let Some((key, stored)) = self.node.ledger.nearest_value(&from, Direction::Forward)?
             && key.starts_with(&prefix)
         {
             from = [&key[..], &[0]].concat();
@@ -113,7 +111,7 @@ impl Versions<'_> {
             new.extend(key.last_chunk::<32>().filter(|put| value != ON_COPY && !known.puts.contains(&Hash(**put))));
             ControlFlow::Continue(())
         });
-        scanned.map_err(errors::ledger)?;
+        scanned?;
 
         for puts in new.chunks(PUTS_PER_RECORD) {
             let value = puts.as_flattened();
@@ -135,7 +133,7 @@ impl Versions<'_> {
         let mut notes: Vec<Row> = Vec::new();
         self.each_tombstone_record(id, |logged, value| {
             let Some(author) = logged.transaction.as_ref().and_then(|it| it.author()) else { return Ok(()) };
-            if ledger.first_key(author).map_err(errors::ledger)? != *self.node.wallet.public() {
+            if ledger.first_key(author)? != *self.node.wallet.public() {
                 return Ok(());
             }
 
@@ -157,7 +155,7 @@ impl Versions<'_> {
     /// Write `notes`, and let the keeper erase the contents of forgotten versions.
     pub(in crate::node) fn erase_soon(&self, id: &BucketId, mut notes: Vec<Row>) -> Result<()> {
         notes.push(Remote::erasure_row(id)?);
-        self.node.ledger.write_local(&notes).map_err(errors::ledger)?;
+        self.node.ledger.write_local(&notes)?;
         self.changed(id);
         Ok(())
     }

@@ -5,7 +5,6 @@ use super::job::Job;
 use super::{Versions, rows};
 use crate::api::now_us;
 use crate::error::Result;
-use crate::node::errors;
 use std::ops::Range;
 use wizefs_ledger::{BucketId, Cause, Past, Put};
 
@@ -17,13 +16,13 @@ impl Versions<'_> {
         let key = rows::key(id, rows::UNDONE, &[]);
         let mut all: Rollbacks = rows::get(&self.node.ledger, &key)?.unwrap_or_default();
         all.push((now_us(), indexes));
-        self.node.ledger.write_local(&[rows::set(key, &all)?]).map_err(errors::ledger)
+        Ok(self.node.ledger.write_local(&[rows::set(key, &all)?])?)
     }
 
     /// The saves that a recovery has given up, oldest first, each with the time of the return of this machine.
     pub(in crate::node) fn given_up_saves(&self, id: &BucketId) -> Result<Vec<(u64, Cause, Put)>> {
         let rows = crate::offsite::notes::scan(&self.node.ledger, &crate::root::rows::given_up(id));
-        Ok(rows.map_err(errors::ledger)?.iter().filter_map(|(_, row)| borsh::from_slice(row).ok()).collect())
+        Ok(rows?.iter().filter_map(|(_, row)| borsh::from_slice(row).ok()).collect())
     }
 }
 

@@ -2,9 +2,9 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::access::Caller;
 use crate::node::cluster::Cluster;
-use crate::node::{Node, errors};
 use crate::wallets::{self, Kept};
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -71,7 +71,7 @@ impl Node {
     }
 
     fn is_retired(&self, kept: &Kept) -> Result<bool> {
-        Ok(self.ledger.final_key(&kept.file.public()).map_err(errors::ledger)? != kept.file.public())
+        Ok(self.ledger.final_key(&kept.file.public())? != kept.file.public())
     }
 
     /// The wallets here, with the addresses that they keep over rotations.
@@ -98,7 +98,7 @@ impl Node {
     /// # Errors
     /// The ledger cannot be read.
     pub(crate) fn balance(&self, address: &AddressHash) -> Result<u64> {
-        self.ledger.balance(address).map_err(errors::ledger)
+        Ok(self.ledger.balance(address)?)
     }
 
     /// The wallets kept here, and their coins.
@@ -107,7 +107,7 @@ impl Node {
     /// The folder or the ledger cannot be read.
     pub(crate) fn wallets(&self) -> Result<Vec<api::Wallet>> {
         let kept = self.kept_wallets()?;
-        let balances = self.ledger.balances(kept.iter().map(|kept| kept.address)).map_err(errors::ledger)?;
+        let balances = self.ledger.balances(kept.iter().map(|kept| kept.address))?;
         let balance_of = |kept: &Kept| balances.get(&kept.address).copied().unwrap_or_default();
         kept.iter().map(|kept| self.wallet_line(kept, balance_of(kept))).collect()
     }
@@ -134,7 +134,7 @@ impl Node {
     /// # Errors
     /// [`Kind::Refused`] if there are not enough coins.
     pub(crate) fn draft_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Transaction> {
-        self.ledger.draft_transfer(from, to, amount).map_err(errors::ledger)
+        Ok(self.ledger.draft_transfer(from, to, amount)?)
     }
 
     /// Draft a transfer, and keep it until its signature arrives. Returns the hash to sign, which identifies the transfer.
@@ -160,8 +160,8 @@ impl Node {
     /// # Errors
     /// [`Kind::Refused`] if it is not valid; [`Kind::Spent`] if another transfer has spent the coins.
     pub(crate) fn transfer(&self, bytes: Vec<u8>, mine: bool) -> Result<api::Sent> {
-        let txid = self.ledger.submit_transfer(bytes).map_err(errors::ledger)?;
-        let kept = if mine { self.seal_or_keep() } else { self.ledger.sync().map_err(errors::ledger) };
+        let txid = self.ledger.submit_transfer(bytes)?;
+        let kept = if mine { self.seal_or_keep() } else { self.ledger.sync().map_err(Error::from) };
         self.sealer.notice();
         // The transfer is accepted anyway, so repeating it would pay twice.
         kept.map_err(|mut error| {
@@ -172,7 +172,7 @@ impl Node {
     }
 
     pub(crate) fn sent(&self, txid: &TxId) -> Result<api::Sent> {
-        let block = self.ledger.transaction(txid).map_err(errors::ledger)?.and_then(|logged| logged.block);
+        let block = self.ledger.transaction(txid)?.and_then(|logged| logged.block);
         let status = if block.is_some() { api::TxStatus::Final } else { api::TxStatus::Pending };
         Ok(api::Sent { v: api::V, txid: txid.to_string(), status, block })
     }
@@ -205,7 +205,7 @@ impl Node {
         self.seal()?;
         // Blocks of other nodes may come first, and need no stamp.
         loop {
-            match self.ledger.block(height).map_err(errors::ledger)? {
+            match self.ledger.block(height)? {
                 Some(block)
                     if block.header.stamp_bits == self.ledger.genesis().stamp_bits || block.header.is_staked() =>
                 {
@@ -229,7 +229,7 @@ impl Node {
         if self.ledger.standing() == Standing::Together {
             return Cluster::of(self).order_block();
         }
-        self.ledger.seal_always(0).map_err(errors::ledger)?;
+        self.ledger.seal_always(0)?;
         self.sealer.announce(self);
         Ok(())
     }

@@ -5,8 +5,8 @@
 
 use crate::api;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::cluster::Cluster;
-use crate::node::{Node, errors};
 use crate::wallets::{self, Keyring};
 use wizefs_ledger::{AddressHash, Handover, Statement, Wallet};
 
@@ -47,7 +47,7 @@ impl Node {
     /// # Errors
     /// [`Kind::Refused`] if the handover is not valid, is already recorded, or is about a node's wallet.
     pub(crate) fn record_handover(&self, handover: &Handover) -> Result<api::Sent> {
-        if self.ledger.first_key(&handover.old).map_err(errors::ledger)? == *self.wallet.public() {
+        if self.ledger.first_key(&handover.old)? == *self.wallet.public() {
             return Err(Error::new(Kind::Refused, "only wizefs wallet rotate can change the key of this node"));
         }
         self.state_handover(handover)
@@ -64,12 +64,12 @@ impl Node {
 
     /// Whether the chain follows this handover.
     pub(crate) fn has_handover(&self, handover: &Handover) -> Result<bool> {
-        Ok(self.ledger.handovers(&handover.new).map_err(errors::ledger)?.contains(handover))
+        Ok(self.ledger.handovers(&handover.new)?.contains(handover))
     }
 
     /// The address of the wallet that has or had a key with this address.
     pub(crate) fn address_of(&self, address: &AddressHash) -> Result<AddressHash> {
-        self.ledger.first_address(address).map_err(errors::ledger)
+        Ok(self.ledger.first_address(address)?)
     }
 
     /// Finish the rotations that were pending, or that a crash interrupted. If that fails, the next block tries again.
@@ -86,12 +86,12 @@ impl Node {
         *is_rotating = true;
         let mut is_pending = false;
         for kept in Keyring::wallets(&self.root)? {
-            let key = self.ledger.final_key(&kept.file.public()).map_err(errors::ledger)?;
+            let key = self.ledger.final_key(&kept.file.public())?;
             if key != kept.file.public() {
                 Keyring::of(&self.root, &kept.name).install(&key)?;
                 self.keys_changed.send_replace(());
             }
-            is_pending |= self.ledger.present_key(&key).map_err(errors::ledger)? != key;
+            is_pending |= self.ledger.present_key(&key)? != key;
         }
         *is_rotating = is_pending;
         Ok(())

@@ -5,10 +5,10 @@ use super::{Plan, Rescue, former_root, surroundings};
 use crate::api::ChangeKind;
 use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName, pasted};
+use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::{Copies, Needs};
 use crate::node::versions::{Archives, Versions, fetching_ahead};
-use crate::node::{Node, errors};
 use crate::offsite::Slot;
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles, TOP};
@@ -53,7 +53,7 @@ pub(super) fn fill_all(node: &Node, plan: &mut Plan, from: &Rescue) -> Result<Fi
     let mut filler = Filler { node, plan, files, from, filled: Filled::default(), missing_accounts: BTreeSet::new() };
 
     let mut failures: Vec<Error> = Vec::new();
-    for bucket in node.ledger().buckets().map_err(errors::ledger)?.iter().filter(|bucket| !bucket.record.closed) {
+    for bucket in node.ledger().buckets()?.iter().filter(|bucket| !bucket.record.closed) {
         let Some(saved) = filler.saved_conf(bucket)? else { continue };
         if let Err(error) = filler.bring_back(&saved) {
             let message = format!("{} with its {} has not come back: {error}", saved.origin, size(bucket.counts.bytes));
@@ -275,7 +275,7 @@ impl Filler<'_> {
             files.extend(entry.hashed().map(|content| (path.clone(), content)));
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
 
         for (path, (size, blake3)) in files {
             if let Some(pack) = remote.doubted_pack_of(&id, size, &blake3)?.filter(|pack| unlisted.contains(pack))
@@ -296,7 +296,7 @@ impl Filler<'_> {
         let Needs { wanted, bytes, mut accounts } = Copies::of(node).needs_of_refill(conf)?;
         self.from.expect_room(&conf.originpath, bytes)?;
 
-        let spool = wanted.spool(bytes).map_err(errors::fs)?;
+        let spool = wanted.spool(bytes)?;
         match Versions::of(node).spool_manifest(&id, &spool, &mut |entry| accounts.extend(entry.metadata.accounts())) {
             Err(error) if !self.from.is_forced => return Err(error.hint(HOW_TO_CONTINUE)),
             // The files report what the store refuses.

@@ -8,7 +8,6 @@ use super::{Plan, Rescue};
 use crate::api::{self, ErrorBody};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
-use crate::node::errors;
 use crate::node::versions::{Archives, Remote};
 use crate::offsite::format::{Changes, PACKS, PackName, SmallFile, StoredPack, step_name, step_number};
 use crate::offsite::notes::{Erased, KEY_FILES};
@@ -122,7 +121,7 @@ impl Source<'_> {
         journal::write(&ledger, &rows)?;
 
         if let Some((name, _)) = self.restored
-            && let Some(bucket) = ledger.bucket_named(name.as_str()).map_err(errors::ledger)?
+            && let Some(bucket) = ledger.bucket_named(name.as_str())?
             && let Some(file) = contents.files.get(&format!("buckets/{name}/wizefs.key"))
         {
             journal::write(&ledger, &[([KEY_FILES, &bucket.id.0].concat(), Some(file.bytes.clone()))])?;
@@ -150,7 +149,7 @@ impl Source<'_> {
         let mut rows: Vec<Row> = Vec::new();
         for (pack, stored) in &contents.packs {
             let row = |table, is_set| Remote::mark_row(Slot::FIRST, table, pack, is_set);
-            let was_doubted = ledger.local(&row(Table::Doubt, true).0).map_err(errors::ledger)?.is_some();
+            let was_doubted = ledger.local(&row(Table::Doubt, true).0)?.is_some();
             let is_listed = listing.contains_key(&pack.object());
 
             if was_doubted && is_listed && matches!(self.store.read_pack(pack, stored)?, PackRead::Intact(_)) {
@@ -185,7 +184,7 @@ impl Source<'_> {
     /// The ids of the packs whose former contents are wanted.
     fn wanted_past(&self, ledger: &Ledger) -> Result<Vec<BucketId>> {
         let Some((name, is_of_past)) = self.restored else { return Ok(Vec::new()) };
-        let lifetimes = ledger.buckets_ever_named(name.as_str()).map_err(errors::ledger)?;
+        let lifetimes = ledger.buckets_ever_named(name.as_str())?;
         if !is_of_past && lifetimes.last().is_some_and(|last| last.deleted.is_none()) {
             return Ok(Vec::new());
         }
@@ -196,9 +195,7 @@ impl Source<'_> {
     fn read_waiting_packs(&self, ledger: &Ledger, listing: &Listing) -> Result<Changes> {
         let ids = self.wanted_past(ledger)?;
         let mut packs: Vec<(PackName, StoredPack)> = Vec::new();
-        for (name, Waiting { reason, pack, has_missed_erasure, .. }) in
-            Waiting::all(ledger, Slot::FIRST).map_err(errors::ledger)?
-        {
+        for (name, Waiting { reason, pack, has_missed_erasure, .. }) in Waiting::all(ledger, Slot::FIRST)? {
             // Only a whole rescue repeats the erasure.
             let may_be_read = !has_missed_erasure || self.restored.is_none();
             if reason.may_be_only_copy() && may_be_read && listing.contains_key(&name) {
@@ -213,7 +210,7 @@ impl Source<'_> {
                 _ => return Ok(None),
             };
             self.bytes.fetch_add(stored.size, Ordering::Relaxed);
-            Ok(Some((pack.bucket, Import::rows_of(&pack.name, &bytes).map_err(errors::fs)?)))
+            Ok(Some((pack.bucket, Import::rows_of(&pack.name, &bytes)?)))
         })?;
         let (packs, rows) = packs.into_iter().zip(rows).filter_map(|(pack, rows)| Some((pack, rows?))).unzip();
         Ok(Changes { packs, rows, ..Changes::default() })
@@ -259,7 +256,7 @@ fn journal_rows(
     let mut known = position.objects();
     known.extend(contents.packs.keys().map(PackName::object));
 
-    for (name, waiting) in Waiting::all(ledger, Slot::FIRST).map_err(errors::ledger)? {
+    for (name, waiting) in Waiting::all(ledger, Slot::FIRST)? {
         let is_gone = !listing.contains_key(&name) && !waiting.reason.is_lost();
         if is_gone || !known.insert(name.clone()) {
             rows.push(Waiting::row(Slot::FIRST, &name, None));

@@ -3,10 +3,10 @@
 use crate::api::MountRequest;
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::buckets::conf::bucket_id;
 use crate::node::copies::Copies;
 use crate::node::snapshots::blocked_by;
-use crate::node::{Node, errors};
 use crate::offsite::format::SmallFile;
 use crate::offsite::small_files::{self, SmallFiles};
 use crate::registry::BucketConf;
@@ -93,7 +93,7 @@ pub(super) fn absolute_links(node: &Node, conf: &BucketConf) -> Result<Option<Wa
         }
         ControlFlow::Continue(())
     });
-    visited.map_err(errors::ledger)?;
+    visited?;
 
     Ok((!links.is_empty()).then(|| warning::links_leave_trial(&links)))
 }

@@ -3,7 +3,6 @@
 use super::{Findings, Roles};
 use crate::error::Result;
 use crate::node::copies::Readers;
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::warning;
 use wizefs_ledger::NodeRecord;
@@ -13,7 +12,7 @@ impl Roles<'_> {
         let ledger = &self.node.ledger;
         let nodes = ledger.nodes().unwrap_or_default();
         let readers = Readers::of(self.node);
-        for bucket in ledger.buckets().map_err(errors::ledger)? {
+        for bucket in ledger.buckets()? {
             let name = &bucket.record.name;
             if bucket.record.owner == node.wallet {
                 found.warnings.push(warning::no_home(name));
@@ -29,7 +28,7 @@ impl Roles<'_> {
             found.warnings.push(warning::backup_left_behind());
         }
         for id in Versions::of(self.node).all() {
-            if let Some(bucket) = ledger.bucket(&id).map_err(errors::ledger)?.filter(|bucket| bucket.record.closed) {
+            if let Some(bucket) = ledger.bucket(&id)?.filter(|bucket| bucket.record.closed) {
                 found.warnings.push(warning::last_versions_here(&bucket.record.name));
             }
         }

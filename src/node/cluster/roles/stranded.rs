@@ -6,7 +6,6 @@ use crate::error::{Error, Kind, Result};
 use crate::name::{BucketKind, BucketName};
 use crate::node::cluster::Cluster;
 use crate::node::copies::{Copies, Readers, STUCK};
-use crate::node::errors;
 use crate::node::files::foreign::Foreign;
 use crate::node::versions::{Holds, Versions};
 use crate::peer::copying::Item;
@@ -155,7 +154,7 @@ impl Roles<'_> {
 
         let own = Cluster::of(self.node).own_number().unwrap_or_default();
         let mut risks: Vec<Risk> = Vec::new();
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger.buckets()? {
             let mut machines = copies.machines_with_files(&bucket)?;
             if bucket.counts.files == 0 || !machines.contains(node) {
                 continue;
@@ -181,7 +180,7 @@ impl Roles<'_> {
     /// What only this machine has, of all buckets.
     pub(crate) fn stranded_here(&self) -> Result<Vec<Risk>> {
         let mut risks: Vec<Risk> = Vec::new();
-        for bucket in self.node.ledger.buckets().map_err(errors::ledger)? {
+        for bucket in self.node.ledger.buckets()? {
             if !Copies::of(self.node).has_files_of(&bucket) {
                 continue;
             }
@@ -195,8 +194,7 @@ impl Roles<'_> {
         }
 
         for id in Versions::of(self.node).all() {
-            if let Some(deleted) =
-                self.node.ledger.bucket(&id).map_err(errors::ledger)?.filter(|bucket| bucket.record.closed)
+            if let Some(deleted) = self.node.ledger.bucket(&id)?.filter(|bucket| bucket.record.closed)
                 && Holds::of(self.node).get(&id)?.is_some()
             {
                 let name = &deleted.record.name;

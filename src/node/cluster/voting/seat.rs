@@ -6,9 +6,9 @@
 use super::Voting;
 use super::driver::Input;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::cluster::rollback::COPY_DELAY;
 use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE, beside};
-use crate::node::{Node, errors};
 use crate::peer::root_marker;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -64,7 +64,7 @@ impl Cluster<'_> {
 
     /// Returns whether this node abstains.
     fn prepare_seat(&self) -> Result<bool> {
-        Consensus::clear(&self.node.ledger).map_err(errors::ledger)?;
+        Consensus::clear(&self.node.ledger)?;
         self.save_stake_key()?;
         if self.notice_set_back()? {
             self.state.ready.store(0, Ordering::Release);
@@ -72,7 +72,7 @@ impl Cluster<'_> {
         } else {
             root_marker::renew(&self.node.root, &self.node.ledger)?;
         }
-        let abstains = self.node.ledger.local(ABSTAINS).map_err(errors::ledger)?.is_some();
+        let abstains = self.node.ledger.local(ABSTAINS)?.is_some();
         self.links().abstains.store(abstains, Ordering::Release);
         Ok(abstains)
     }
@@ -93,7 +93,7 @@ impl Cluster<'_> {
 
     pub(in crate::node::cluster) fn save_abstention(&self, abstains: bool) -> Result<()> {
         let written = self.node.ledger.write_local(&[(ABSTAINS.to_vec(), abstains.then(Vec::new))]);
-        written.and_then(|()| self.node.ledger.sync()).map_err(errors::ledger)?;
+        written.and_then(|()| self.node.ledger.sync())?;
         self.links().abstains.store(abstains, Ordering::Release);
         Ok(())
     }

@@ -5,13 +5,13 @@ use super::moves::NewMoves;
 use super::{Mirror, Problems, bucket_path};
 use crate::error::{Error, Kind, Result};
 use crate::name::BucketName;
+use crate::node::Replaced;
 use crate::node::chain::marks;
 use crate::node::copies::distrust::without_set_id;
 use crate::node::copies::sink::{self, Marks, ToDo};
 use crate::node::files::foreign::is_of_fsck;
 use crate::node::past::FOLDER_MODE;
 use crate::node::versions::Versions;
-use crate::node::{Replaced, errors};
 use crate::peer::Wanted;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -129,7 +129,7 @@ impl Mirror<'_> {
             let of_folder = |mode: u32| taken(mode) | mode & old_folder_mode.unwrap_or(0);
             let recorded = match entry.map(|entry| entry.node) {
                 _ if path.is_root() => {
-                    let bucket = self.ledger.bucket(&self.bucket.id).map_err(errors::ledger)?;
+                    let bucket = self.ledger.bucket(&self.bucket.id)?;
                     Recorded::Folder(bucket.and_then(|bucket| bucket.record.mode).map(of_folder))
                 }
                 Some(EntryNode::Directory { mode, .. }) => Recorded::Folder(mode.map(of_folder)),
@@ -154,7 +154,7 @@ impl Mirror<'_> {
 
     /// Remove what must go, and make a folder or a symbolic link. A file only gets room.
     fn make_name(&self, item: &Item) -> Result<()> {
-        let found = self.copy.inspect(&item.at).map_err(errors::fs)?;
+        let found = self.copy.inspect(&item.at)?;
         let kind = found.as_ref().map(|found| found.kind);
         let remove = || found.as_ref().map_or(Ok(()), |found| self.remove(found));
         let clear = || remove().and_then(|()| self.make_way(&item.at));

@@ -6,7 +6,6 @@ use super::{ARRIVING, Mirror, Problems, part_name};
 use crate::error::{Error, Kind, Result};
 use crate::node::copies::download::{Download, Room, SMALL_BYTES};
 use crate::node::copies::sink::{self, ToDo};
-use crate::node::errors;
 use crate::node::versions::Versions;
 use crate::parallel::in_parallel;
 use crate::peer::Wanted;
@@ -17,6 +16,7 @@ use std::io::Read;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::sync_channel;
+use wizefs_fs::FsError;
 use wizefs_fs::{Attributes, BucketPath, FoundKind, Metadata, Source, sparse};
 use wizefs_ledger::{BucketKind, Content};
 
@@ -34,7 +34,7 @@ enum Ready {
 }
 
 fn failed(error: std::io::Error) -> Error {
-    errors::fs(error.into())
+    Error::from(FsError::from(error))
 }
 
 impl Mirror<'_> {
@@ -103,7 +103,7 @@ impl Mirror<'_> {
             return Ok(true);
         }
         for inode in self.index.inodes_with(&wanted.blake3)? {
-            let Some(other) = self.copy.paths_of(inode, 1).map_err(errors::fs)?.pop() else {
+            let Some(other) = self.copy.paths_of(inode, 1)?.pop() else {
                 self.index.set(inode, None)?;
                 continue;
             };
@@ -166,7 +166,7 @@ impl Mirror<'_> {
             let file = File::options().write(true).create(true).truncate(true).mode(PRIVATE).open(&part);
             let file = file.and_then(|file| file.set_len(wanted.size).map(|()| file)).map_err(failed)?;
             let (mut pieces, mut at) = (content.all(), 0);
-            while let Some(piece) = pieces.next_piece().map_err(errors::fs)? {
+            while let Some(piece) = pieces.next_piece()? {
                 // Most of a file may be holes, so its size does not say whether it fits.
                 drop(room.take(piece.len() as u64).map_err(|error| room.take(wanted.size).err().unwrap_or(error))?);
                 sparse::write_at(&file, &piece, at).map_err(failed)?;
@@ -180,13 +180,13 @@ impl Mirror<'_> {
     /// Keep the file that is at a path, or make the path a hard link, as it is on the home. Returns whether one of that was possible.
     fn keep_or_link(&self, item: &Item, wanted: Wanted) -> Result<bool> {
         let own = self.has_content(&item.at, wanted, item.what)?.then(|| self.copy.inode_at(&item.at));
-        let own = own.transpose().map_err(errors::fs)?;
+        let own = own.transpose()?;
         let origin = item.given.as_ref().map(|given| Origin { blake3: wanted.blake3, inode: given.origin });
         if let Some(inode) = origin.map(|origin| self.index.inode_of(origin)).transpose()?.flatten() {
             if own.is_some_and(|(own, _)| own == inode) {
                 return Ok(true);
             }
-            if let Some(other) = self.copy.paths_of(inode, 1).map_err(errors::fs)?.pop()
+            if let Some(other) = self.copy.paths_of(inode, 1)?.pop()
                 && self.has_content(&other, wanted, item.what)?
             {
                 self.found(&item.path)?.map_or(Ok(()), |found| self.remove(&found))?;
@@ -204,11 +204,11 @@ impl Mirror<'_> {
 
     /// Whether the wanted content is at a path.
     pub(super) fn has_content(&self, path: &BucketPath, wanted: Wanted, what: Option<ToDo>) -> Result<bool> {
-        let found = self.copy.inspect(path).map_err(errors::fs)?;
+        let found = self.copy.inspect(path)?;
         if found.is_none_or(|found| found.kind != FoundKind::File || found.size != wanted.size) {
             return Ok(false);
         }
-        let known = self.copy.known_content(path).map_err(errors::fs)?.filter(|_| what != Some(ToDo::Read));
+        let known = self.copy.known_content(path)?.filter(|_| what != Some(ToDo::Read));
         // Reading a file takes less time than fetching it again.
         let known = known.or_else(|| Some(self.copy.check_content(path, &wanted.blake3).ok()?.hashes));
         Ok(known.is_some_and(|hashes| hashes.blake3 == wanted.blake3))
@@ -282,7 +282,7 @@ impl Mirror<'_> {
 
     /// Note in the index what a file has.
     fn claim(&self, item: &Item, wanted: Wanted) -> Result<()> {
-        let (inode, _) = self.copy.inode_at(&item.at).map_err(errors::fs)?;
+        let (inode, _) = self.copy.inode_at(&item.at)?;
         match &item.given {
             Some(given) => self.index.set(inode, Some(Origin { blake3: wanted.blake3, inode: given.origin })),
             None => self.index.add(inode, wanted.blake3),

@@ -2,8 +2,7 @@
 //!
 //! The rows are hints. A content is compared with the chain before it is used.
 
-use crate::error::Result;
-use crate::node::errors;
+use crate::error::{Error, Result};
 use crate::notary::bucket_key;
 use std::ops::ControlFlow;
 use wizefs_ledger::{BucketId, Ledger, Row};
@@ -53,11 +52,11 @@ impl<'a> Index<'a> {
     }
 
     pub(super) fn inode_of(&self, origin: Origin) -> Result<Option<u64>> {
-        Ok(self.ledger.local(&self.origin_key(origin)).map_err(errors::ledger)?.and_then(|row| number(&row)))
+        Ok(self.ledger.local(&self.origin_key(origin))?.and_then(|row| number(&row)))
     }
 
     pub(super) fn origin_of(&self, inode: u64) -> Result<Option<Origin>> {
-        let row = self.ledger.local(&self.inode_key(inode)).map_err(errors::ledger)?;
+        let row = self.ledger.local(&self.inode_key(inode))?;
         let parts = row.as_deref().and_then(<[u8]>::split_first_chunk);
         Ok(parts.and_then(|(blake3, inode)| Some(Origin { blake3: *blake3, inode: number(inode)? })))
     }
@@ -69,7 +68,7 @@ impl<'a> Index<'a> {
             inodes.extend(number(row));
             if inodes.len() < TRIES { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        scanned.map(|()| inodes).map_err(errors::ledger)
+        Ok(scanned.map(|()| inodes)?)
     }
 
     /// Note the origin of an inode, or that it has none any more.
@@ -85,7 +84,7 @@ impl<'a> Index<'a> {
         }
         rows.extend(origin.map(|origin| (self.origin_key(origin), Some(inode.to_be_bytes().to_vec()))));
         rows.push((self.inode_key(inode), origin.map(Origin::to_bytes)));
-        self.ledger.write_local(&rows).map_err(errors::ledger)
+        Ok(self.ledger.write_local(&rows)?)
     }
 
     /// Let the content of an inode be found, unless the index has it.
@@ -97,7 +96,7 @@ impl<'a> Index<'a> {
     }
 
     pub(super) fn clear(&self) -> Result<()> {
-        let clear = |tag| self.ledger.clear_local(&bucket_key(&self.bucket, tag, &[])).map_err(errors::ledger);
+        let clear = |tag| self.ledger.clear_local(&bucket_key(&self.bucket, tag, &[])).map_err(Error::from);
         clear(BY_ORIGIN).and_then(|()| clear(BY_INODE))
     }
 }

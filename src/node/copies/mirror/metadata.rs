@@ -7,7 +7,6 @@ use crate::error::{Error, Kind, Result};
 use crate::node::cluster::Cluster;
 use crate::node::copies::distrust::{keep_rights, keep_user_xattrs, own_user};
 use crate::node::copies::sink::HasMetadata;
-use crate::node::errors;
 use crate::node::past::top_folder;
 use crate::node::snapshots::{Rights, RightsAt, Snapshots};
 use crate::peer::copying::{Answer, Source};
@@ -167,7 +166,7 @@ impl Mirror<'_> {
         let old_mode = item.old_mode.or(item.old_folder_mode).filter(|_| may_lack_list);
         let withheld = old_mode.map_or(0, |old| of_group_alone & !old);
 
-        let mut wanted = self.files.recorded_metadata(&item.at).map_err(errors::fs)?;
+        let mut wanted = self.files.recorded_metadata(&item.at)?;
         wanted.mode = mode & !withheld;
         if let Some(leaf) = leaf {
             wanted.mtime_ns = leaf.mtime_ns;

@@ -4,9 +4,8 @@
 //! both ends with all below them, and their contents are then found by their hashes.
 
 use super::{Mirror, bucket_path};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::node::copies::sink::{self, Marks, ToDo};
-use crate::node::errors;
 use std::ops::ControlFlow;
 use wizefs_fs::FoundKind;
 use wizefs_ledger::{Body, Envelope, FileOp, Logged, PublicKey, Transaction, TreePath};
@@ -23,7 +22,7 @@ impl Mirror<'_> {
     pub(super) fn replay(&self) -> Result<()> {
         let (id, size) = (&self.bucket.id, self.ledger.size());
         if self.copies.marked_until(id)?.is_none() {
-            return self.ledger.write_local(&sink::rows_of_new_copy(id, size)).map_err(errors::ledger);
+            return Ok(self.ledger.write_local(&sink::rows_of_new_copy(id, size))?);
         }
         let mut has_moved = false;
         loop {
@@ -48,7 +47,7 @@ impl Mirror<'_> {
         if has_moves {
             // Moves cannot be repeated twice. So after a crash in between, everything is compared.
             marks.add(&root, ToDo::Deep)?;
-            self.ledger.sync().map_err(errors::ledger)?;
+            self.ledger.sync()?;
         }
         for logged in news {
             let (path, what) = match logged.transaction.as_ref().map(|transaction| &transaction.envelope) {
@@ -66,13 +65,13 @@ impl Mirror<'_> {
         }
         let root_row = of_root.map_or_else(|| sink::done(id, &root), |what| sink::to_do(id, &[], what));
         let rows = [root_row, (sink::seen_row(id), Some((last + 1).to_be_bytes().to_vec()))];
-        if has_moves { self.commit(&rows) } else { self.ledger.write_local(&rows).map_err(errors::ledger) }
+        if has_moves { self.commit(&rows) } else { self.ledger.write_local(&rows).map_err(Error::from) }
     }
 
     /// Repeat a change if it is a move by the bucket's home. Returns the mark that is still to be added.
     fn repeat(&self, op: &FileOp, author: &PublicKey, marks: &Marks<'_>) -> Result<(TreePath, ToDo)> {
         if let FileOp::Rename { from, to } = op
-            && self.ledger.first_key(author).map_err(errors::ledger)? == self.bucket.record.owner
+            && self.ledger.first_key(author)? == self.bucket.record.owner
             && self.rename(from, to).inspect_err(|error| tracing::debug!(%from, %to, %error, "not moved")) == Ok(true)
         {
             return marks.follow_move(from, to).map(|()| (from.clone(), ToDo::Look));
@@ -90,13 +89,13 @@ impl Mirror<'_> {
         self.make_way(&to_here)?;
         if let Some(target) = self.found(to)? {
             // rename(2) replaces only a file by another one, and does nothing for two names of one file.
-            let inode_at = |path| self.copy.inode_at(path).map_err(errors::fs);
+            let inode_at = |path| self.copy.inode_at(path).map_err(Error::from);
             let is_of_folder = source.kind == FoundKind::Directory || target.kind == FoundKind::Directory;
             if is_of_folder || inode_at(&source.path)? == inode_at(&target.path)? {
                 self.remove(&target)?;
             }
         }
-        self.replacing(&to_here, || self.copy.rename(&source.path, &to_here).map_err(errors::fs))?;
+        self.replacing(&to_here, || self.copy.rename(&source.path, &to_here).map_err(Error::from))?;
         Ok(true)
     }
 }

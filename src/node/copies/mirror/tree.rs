@@ -2,7 +2,6 @@
 
 use super::{Mirror, SPARE, bucket_path};
 use crate::error::{Error, Kind, Result};
-use crate::node::errors;
 use crate::node::past::FOLDER_MODE;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -14,30 +13,30 @@ fn make_folders_above(copy: &LoopbackBucket, path: &BucketPath, remove: &dyn Fn(
     let mut missing = Vec::new();
     let mut above = path.split_last().map(|(above, _)| above);
     while let Some(folder) = above.take() {
-        match copy.inspect(&folder).map_err(errors::fs)? {
+        match copy.inspect(&folder)? {
             Some(found) if found.kind == FoundKind::Directory => break,
             found => found.map_or(Ok(()), |found| remove(&found))?,
         }
         above = folder.split_last().map(|(above, _)| above);
         missing.push(folder);
     }
-    missing.iter().rev().try_for_each(|folder| copy.make_dir(folder, FOLDER_MODE).map_err(errors::fs))
+    missing.iter().rev().try_for_each(|folder| copy.make_dir(folder, FOLDER_MODE).map_err(Error::from))
 }
 
 impl Mirror<'_> {
     pub(super) fn found(&self, path: &TreePath) -> Result<Option<Found>> {
-        self.copy.inspect(&bucket_path(path)?).map_err(errors::fs)
+        Ok(self.copy.inspect(&bucket_path(path)?)?)
     }
 
     /// The paths that the chain has in a folder.
     pub(super) fn recorded_in(&self, folder: &TreePath) -> Result<BTreeSet<TreePath>> {
-        let named = self.ledger.list(&self.bucket.id, folder).map_err(errors::ledger)?.unwrap_or_default();
+        let named = self.ledger.list(&self.bucket.id, folder)?.unwrap_or_default();
         Ok(named.iter().filter_map(|(name, _)| folder.join(name)).collect())
     }
 
     /// The paths that the chain or the copy has in a folder. Special files are never recorded, and do not count.
     pub(super) fn paths_in(&self, folder: &TreePath) -> Result<BTreeSet<TreePath>> {
-        let found = self.copy.list(&bucket_path(folder)?).map_err(errors::fs)?;
+        let found = self.copy.list(&bucket_path(folder)?)?;
         let found = found.iter().filter(|found| found.kind != FoundKind::Special);
         let mut paths = self.recorded_in(folder)?;
         paths.extend(found.filter_map(|found| TreePath::new(found.path.as_bytes()).ok()));
@@ -57,23 +56,23 @@ impl Mirror<'_> {
         let (mut left, mut folders) = (vec![top.clone()], Vec::new());
         while let Some(found) = left.pop() {
             if found.kind == FoundKind::Directory {
-                left.extend(self.copy.list(&found.path).map_err(errors::fs)?);
+                left.extend(self.copy.list(&found.path)?);
                 folders.push(found.path);
             } else {
-                self.replacing(&found.path, || self.copy.remove(&found.path).map(drop).map_err(errors::fs))?;
+                self.replacing(&found.path, || self.copy.remove(&found.path).map(drop).map_err(Error::from))?;
             }
         }
-        folders.iter().rev().try_for_each(|folder| self.copy.remove_dir(folder).map_err(errors::fs))
+        folders.iter().rev().try_for_each(|folder| self.copy.remove_dir(folder).map_err(Error::from))
     }
 
     /// Call `act`, which replaces or removes what is at `path`. A file gets a name in the spare folder first, unless it has another.
     pub(super) fn replacing(&self, path: &BucketPath, act: impl FnOnce() -> Result<()>) -> Result<()> {
-        let found = self.copy.inspect(path).map_err(errors::fs)?;
+        let found = self.copy.inspect(path)?;
         let Some(found) = found.filter(|found| found.kind == FoundKind::File) else { return act() };
         if self.is_adopted && self.copy.has_writer(path) {
             return Err(Error::new(Kind::Busy, "a program writes this file in the adopted folder, and must close it"));
         }
-        let known = self.copy.known_content(path).map_err(errors::fs)?;
+        let known = self.copy.known_content(path)?;
         // A file that the disk cannot read has no content to keep.
         let hashes = known.or_else(|| Some(self.copy.check_content(path, &[0; 32]).ok()?.hashes));
         let is_edit =
@@ -81,8 +80,8 @@ impl Mirror<'_> {
         if is_edit {
             self.replaced.save(self.fs, path)?;
         }
-        let (inode, _) = self.copy.inode_at(path).map_err(errors::fs)?;
-        let is_last = self.copy.paths_of(inode, 2).map_err(errors::fs)?.iter().all(|other| other == path);
+        let (inode, _) = self.copy.inode_at(path)?;
+        let is_last = self.copy.paths_of(inode, 2)?.iter().all(|other| other == path);
         match hashes {
             Some(hashes) if is_last => self.keep_spare(&found, &hashes.blake3)?,
             Some(hashes) => self.index.add(inode, hashes.blake3)?,
@@ -96,7 +95,7 @@ impl Mirror<'_> {
         }
         if is_last {
             self.index.set(inode, None)?;
-            self.copy.forget_if_gone(inode).map_err(errors::fs)?;
+            self.copy.forget_if_gone(inode)?;
         }
         Ok(())
     }
@@ -104,7 +103,7 @@ impl Mirror<'_> {
     /// Whether the bucket has never had this content, so that somebody has made it here.
     fn is_unrecorded(&self, blake3: &[u8; 32]) -> Result<bool> {
         let past = self.copies.past_of(&self.bucket.id)?;
-        Ok(past.puts_with_hash(self.ledger, &crate::api::hex(blake3)).map_err(errors::ledger)?.is_empty())
+        Ok(past.puts_with_hash(self.ledger, &crate::api::hex(blake3))?.is_empty())
     }
 
     fn keep_spare(&self, file: &Found, blake3: &[u8; 32]) -> Result<()> {
@@ -116,6 +115,6 @@ impl Mirror<'_> {
         }
         let made = std::fs::create_dir_all(self.folder.join(SPARE));
         made.map_err(|e| Error::io(Kind::Failed, "cannot create the folder for spare contents", &e))?;
-        self.copy.link_out(&file.path, &self.spare_path(blake3)).map_err(errors::fs)
+        Ok(self.copy.link_out(&file.path, &self.spare_path(blake3))?)
     }
 }

@@ -2,14 +2,14 @@
 
 use super::Pattern;
 use crate::error::Result;
-use crate::node::{Node, errors, past};
+use crate::node::{Node, past};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use wizefs_ledger::{BucketId, Entry, FileOp, History, Logged, Order, Past, TreePath};
 
 /// `None` for a deleted bucket, which keeps no index, and if there is no room for one.
 fn index_of(node: &Node, id: &BucketId) -> Result<Option<Past>> {
-    if node.ledger.bucket(id).map_err(errors::ledger)?.is_none_or(|bucket| bucket.record.closed) {
+    if node.ledger.bucket(id)?.is_none_or(|bucket| bucket.record.closed) {
         return Ok(None);
     }
     let progress = &mut |_| if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
@@ -34,10 +34,10 @@ pub(super) fn changes_by_hash(node: &Node, (pattern, hash): (&Pattern, &str), id
     let mut found: Vec<Logged> = Vec::new();
     let mut unread = 0;
     if let Some(past) = index_of(node, id)? {
-        for index in past.puts_with_hash(&node.ledger, hash).map_err(errors::ledger)? {
-            found.extend(node.ledger.transaction_at(index).map_err(errors::ledger)?);
+        for index in past.puts_with_hash(&node.ledger, hash)? {
+            found.extend(node.ledger.transaction_at(index)?);
         }
-        found.extend(node.ledger.search_transactions(hash).map_err(errors::ledger)?);
+        found.extend(node.ledger.search_transactions(hash)?);
         found.retain(is_wanted);
 
         // The ledger has only commitments to the SHA-256 of encrypted files, and each of those must be computed.
@@ -49,7 +49,7 @@ pub(super) fn changes_by_hash(node: &Node, (pattern, hash): (&Pattern, &str), id
         found.extend(logged.filter(is_wanted));
         if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
-    visited.map_err(errors::ledger)?;
+    visited?;
 
     let mut seen = std::collections::HashSet::new();
     found.retain(|logged| seen.insert(logged.txid));
@@ -74,9 +74,9 @@ pub(super) fn present_by_index(
         if logged.txid.to_string().starts_with(hash) {
             found.extend(folders_named_by(node, &past, index, &logged)?);
         }
-        for event in past.events_at(&node.ledger, index).map_err(errors::ledger)? {
-            if let Some(path) = past.document_path(&node.ledger, past.end(), event.document).map_err(errors::ledger)?
-                && let Some(entry) = node.ledger.entry(id, &path).map_err(errors::ledger)?
+        for event in past.events_at(&node.ledger, index)? {
+            if let Some(path) = past.document_path(&node.ledger, past.end(), event.document)?
+                && let Some(entry) = node.ledger.entry(id, &path)?
             {
                 found.insert(path, entry);
             }
@@ -94,10 +94,10 @@ fn folders_named_by(node: &Node, past: &Past, index: u64, logged: &Logged) -> Re
     let with_folders = |path: &TreePath| std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0));
     let mut folders: Vec<(TreePath, Entry)> = Vec::new();
     for then in other.into_iter().chain([path]).flat_map(with_folders) {
-        let entry = past.entry(ledger, index + 1, &then).map_err(errors::ledger)?;
+        let entry = past.entry(ledger, index + 1, &then)?;
         if let Some(directory) = entry.as_ref().and_then(Entry::directory_id)
-            && let Some(now) = past.directory_path(ledger, past.end(), &directory).map_err(errors::ledger)?
-            && let Some(entry) = ledger.entry(&past.bucket(), &now).map_err(errors::ledger)?
+            && let Some(now) = past.directory_path(ledger, past.end(), &directory)?
+            && let Some(entry) = ledger.entry(&past.bucket(), &now)?
         {
             folders.push((now, entry));
         }

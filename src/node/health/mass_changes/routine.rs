@@ -5,8 +5,8 @@
 use crate::api::Actor;
 use crate::clock::age;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::files::ledger_paths::tree_path;
-use crate::node::{Node, errors};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -94,7 +94,7 @@ impl<'a> Routine<'a> {
             Some(keys) => keys.stored_path(&path).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?,
             None => path,
         };
-        self.past.entry(&self.node.ledger, end, &tree_path(&stored)?).map_err(errors::ledger)
+        Ok(self.past.entry(&self.node.ledger, end, &tree_path(&stored)?)?)
     }
 
     fn is_project(&mut self, folder: &TreePath, end: u64) -> Result<bool> {
@@ -163,7 +163,7 @@ impl<'a> Routine<'a> {
 
     fn is_near_checkout(&self, repository: &TreePath, row: &Replaced) -> Result<bool> {
         let latest_us = row.time_us.saturating_add(CHECKOUT.as_secs() * 1_000_000);
-        let end = self.past.end_at_time(&self.node.ledger, latest_us).map_err(errors::ledger)?;
+        let end = self.past.end_at_time(&self.node.ledger, latest_us)?;
 
         let near_write = |name: &str| -> Result<Option<Logged>> {
             let Some(entry) = self.entry(repository, name, end.unwrap_or(row.index))? else { return Ok(None) };
@@ -186,7 +186,7 @@ impl<'a> Routine<'a> {
 
     /// Whether this deleted a file that was written after the last commit or stash, so that git cannot have stored it.
     fn is_untracked(&self, repository: &TreePath, row: &Replaced) -> Result<bool> {
-        if self.past.entry(&self.node.ledger, self.past.end(), &row.path).map_err(errors::ledger)?.is_some() {
+        if self.past.entry(&self.node.ledger, self.past.end(), &row.path)?.is_some() {
             return Ok(false);
         }
 

@@ -5,12 +5,12 @@ use super::routine::{Routine, Verdict};
 use super::survivors::Survivors;
 use super::{Burst, Watch, account_at, account_of, actors_of, change, flow, logged_at};
 use crate::clock::{DAY, HOUR, age};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::exclusions::Exclusions;
 use crate::node::files::ledger_paths::opened;
 use crate::node::versions::Lives;
-use crate::node::{Node, errors};
 use crate::runner::postponed;
 use crate::who::Records;
 use std::collections::{BTreeMap, HashMap};
@@ -71,7 +71,7 @@ impl<'a> Scan<'a> {
             }
             flow(result.is_ok())
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
 
         let mut bursts = self.watch.bursts.clone();
         let mut from = end;
@@ -202,7 +202,7 @@ impl<'a> Scan<'a> {
 
     fn loss_of(&self, row: &Replaced) -> Result<Loss> {
         let written = self.node.logged(&row.put)?.and_then(|put| put.index).unwrap_or_default();
-        let entry = self.past.entry(&self.node.ledger, row.index, &row.path).map_err(errors::ledger)?;
+        let entry = self.past.entry(&self.node.ledger, row.index, &row.path)?;
         let renamed = entry.filter(|entry| entry.txid != row.put).map(|entry| self.node.logged(&entry.txid));
 
         let is_displacement = |time_us: &u64| age(row.time_us, *time_us) <= WINDOW;
@@ -225,7 +225,7 @@ impl<'a> Scan<'a> {
             changes.extend(bytes.filter(|_| is_within).map(|bytes| (logged, bytes)));
             flow(is_within)
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
 
         let mut steps: Vec<Step> = Vec::new();
         for (logged, bytes) in changes {
@@ -239,8 +239,8 @@ impl<'a> Scan<'a> {
     /// Find where the losses of [`burst::find`] have begun.
     fn burst_of(&mut self, account: &str, mut lost: Vec<Loss>) -> Result<Burst> {
         let (ledger, past) = (&self.node.ledger, self.past);
-        let position_at = |time_us: u64| past.end_at_time(ledger, time_us).map_err(errors::ledger);
-        let before = |position: u64| past.last_before(ledger, position).map_err(errors::ledger);
+        let position_at = |time_us: u64| past.end_at_time(ledger, time_us).map_err(Error::from);
+        let before = |position: u64| past.last_before(ledger, position).map_err(Error::from);
 
         let (first, last) = (lost[0], lost[lost.len() - 1]);
         let window_us = WINDOW.as_secs() * 1_000_000;

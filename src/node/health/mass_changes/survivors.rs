@@ -3,10 +3,10 @@
 use super::logged_at;
 use crate::error::Result;
 use crate::name::BucketName;
+use crate::node::Node;
 use crate::node::access::Caller;
 use crate::node::exclusions::Exclusions;
 use crate::node::past::{PastTree, Scope};
-use crate::node::{Node, errors};
 use crate::runner::postponed;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -34,7 +34,7 @@ impl Survivors<'_> {
             }
             ControlFlow::Continue(())
         });
-        visited.map_err(errors::ledger)?;
+        visited?;
         let present = self.exclusions.included(node, present)?;
 
         let stored: HashSet<_> = present.iter().filter_map(|(_, entry)| entry.hashed()).collect();
@@ -81,7 +81,7 @@ impl Survivors<'_> {
 
         let mut surviving: Vec<u64> = Vec::new();
         for row in rows.iter().filter(|row| sizes.contains(&row.size)) {
-            let Some(entry) = past.entry(&node.ledger, row.index, &row.path).map_err(errors::ledger)? else { continue };
+            let Some(entry) = past.entry(&node.ledger, row.index, &row.path)? else { continue };
             if hash_of(row.index, row.path.clone(), entry)?.is_some_and(|hash| hashes.contains(&hash)) {
                 surviving.push(row.index);
             }

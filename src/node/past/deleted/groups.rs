@@ -3,8 +3,8 @@
 use super::{Deleted, Fate};
 use crate::api::{self, Actor};
 use crate::error::Result;
+use crate::node::Node;
 use crate::node::past::PastTree;
-use crate::node::{Node, errors};
 use crate::who::Records;
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -56,7 +56,7 @@ impl Group {
                 singles.push(Group { by: Vec::new(), files: vec![(file.found.entry.txid, file)], time_us: None });
                 continue;
             };
-            let record = records.of(&node.attribution, &logged).map_err(errors::ledger)?;
+            let record = records.of(&node.attribution, &logged)?;
             let by = record.map(|record| record.by.clone()).unwrap_or_default();
             singles.push(Group { by, files: vec![(logged.txid, file)], time_us: Some(logged.time_us) });
         }

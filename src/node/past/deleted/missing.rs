@@ -4,10 +4,10 @@ use super::{Deleted, Fate};
 use crate::api::Difference;
 use crate::error::Result;
 use crate::name::bucket_path;
+use crate::node::Node;
 use crate::node::copies::Copies;
 use crate::node::exclusions::Exclusions;
 use crate::node::past::{PastTree, join};
-use crate::node::{Node, errors};
 use rustix::io::Errno;
 use std::collections::{HashMap, HashSet};
 use wizefs_fs::{AnyBucket, Found};
@@ -47,7 +47,7 @@ impl Scan<'_> {
             let there: HashSet<&[u8]> = listed.iter().map(|found: &Found| found.path.as_bytes()).collect();
 
             let children = self.tree.past.children(&self.node.ledger, self.tree.end, &id, b"", usize::MAX);
-            for (name, entry) in children.map_err(errors::ledger)? {
+            for (name, entry) in children? {
                 let path = join(&path, &name)?;
                 let is_there = there.contains(path.as_bytes());
                 left.push(((path, entry, is_there), went));
@@ -59,11 +59,11 @@ impl Scan<'_> {
     /// The position in the log that belongs to the time of a folder, unless wizefs has changed the folder since.
     fn last_outside_change(&self, path: &TreePath, id: &DirectoryId) -> Result<Option<u64>> {
         let (ledger, past) = (&self.node.ledger, &self.tree.past);
-        let found = self.disk.inspect(&bucket_path(path.as_bytes())?).map_err(errors::fs)?;
+        let found = self.disk.inspect(&bucket_path(path.as_bytes())?)?;
         let Some(time_us) = found.and_then(|found| u64::try_from(found.mtime_ns / 1000).ok()) else { return Ok(None) };
 
-        let Some(position) = past.end_at_time(ledger, time_us).map_err(errors::ledger)? else { return Ok(None) };
-        let is_explained = past.may_have_changed(ledger, id, position..past.end()).map_err(errors::ledger)?;
+        let Some(position) = past.end_at_time(ledger, time_us)? else { return Ok(None) };
+        let is_explained = past.may_have_changed(ledger, id, position..past.end())?;
         Ok((!is_explained).then_some(position))
     }
 }
@@ -75,7 +75,7 @@ impl PastTree {
         let is_home = self.is_here(node) && !Copies::of(node).is_copy(&self.id)?;
         let Some(entry) = self.entry(node, top)?.filter(|_| is_home) else { return Ok(Vec::new()) };
 
-        let found = disk.inspect(&bucket_path(top.as_bytes())?).map_err(errors::fs)?;
+        let found = disk.inspect(&bucket_path(top.as_bytes())?)?;
         let mut scan = Scan { node, tree: self, disk, exclusions: self.exclusions(node)?, missing: Vec::new() };
         scan.add((top.clone(), entry, found.is_some()))?;
         if scan.missing.is_empty() {
@@ -83,11 +83,11 @@ impl PastTree {
         }
 
         // A program may have removed or moved some of them during the scan.
-        disk.drain().map_err(errors::fs)?;
+        disk.drain()?;
         let noticed = self.noticed_missing(node)?;
         let mut files: Vec<Deleted> = Vec::new();
         for (path, entry, went) in scan.missing {
-            let is_recorded = node.ledger.entry(&self.id, &path).map_err(errors::ledger)?.as_ref() == Some(&entry);
+            let is_recorded = node.ledger.entry(&self.id, &path)?.as_ref() == Some(&entry);
             if is_recorded && !self.documents(node).is_temporary(&path)? && !self.documents(node).is_in_trash(&path) {
                 let mut way = std::iter::successors(Some(path.clone()), |path| Some(path.split()?.0));
                 let went = went.or_else(|| way.find_map(|step| noticed.get(&step).copied()));
@@ -102,7 +102,7 @@ impl PastTree {
         let mut noticed: HashMap<TreePath, u64> = HashMap::new();
         for finding in node.findings(&self.name).findings.iter().filter(|it| it.difference == Difference::Missing) {
             let time_us = finding.time.parse().map_or(0, |time: jiff::Timestamp| time.as_microsecond().unsigned_abs());
-            if let Some(position) = self.past.end_at_time(&node.ledger, time_us).map_err(errors::ledger)? {
+            if let Some(position) = self.past.end_at_time(&node.ledger, time_us)? {
                 noticed.insert(self.stored_path(&bucket_path(&finding.path.bytes())?)?, position);
             }
         }
@@ -115,8 +115,8 @@ impl PastTree {
         let Some(end) = self.logged(node, &entry.txid)?.and_then(|logged| logged.index).map(|index| index + 1) else {
             return Ok(None);
         };
-        let then = match past.document(ledger, self.end, &path).map_err(errors::ledger)? {
-            Some(document) => past.document_path(ledger, end, document).map_err(errors::ledger)?,
+        let then = match past.document(ledger, self.end, &path)? {
+            Some(document) => past.document_path(ledger, end, document)?,
             None => None,
         };
 

@@ -4,9 +4,9 @@
 use crate::clock::SECOND;
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
+use crate::node::Node;
 use crate::node::access::{Action, Disk, Permission, Way, denied};
 use crate::node::past::{PastFound, PastTree, join};
-use crate::node::{Node, errors};
 use parking_lot::Mutex;
 use std::collections::HashSet;
 use std::time::Instant;
@@ -159,7 +159,7 @@ fn places(node: &Node, now: &PastTree, found: &PastFound) -> Result<Places> {
     }
 
     let mut places = Places { today: vec![today(found.end, &found.stored_path)?], last: None };
-    if let Some(document) = now.past.document(&node.ledger, found.end, &found.stored_path).map_err(errors::ledger)?
+    if let Some(document) = now.past.document(&node.ledger, found.end, &found.stored_path)?
         && let Some((_, end, path)) = documents.last_place(document)?
     {
         places.today.push(today(end, &path)?);

@@ -6,7 +6,6 @@ use super::workers::Meter;
 use super::{Job, content_of, is_key_file};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
-use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::databases::FROM_SNAPSHOT;
 use crate::node::past::{PastFound, PastTree, is_foreign};
@@ -121,7 +120,7 @@ impl Job<'_> {
     fn list(&self, place: &Place) -> Result<Vec<Found>> {
         self.check_listing(place)?;
         match &place.found {
-            Some(found) if found.kind == FoundKind::Directory => self.stored.list(&place.path).map_err(errors::fs),
+            Some(found) if found.kind == FoundKind::Directory => self.stored.list(&place.path).map_err(Error::from),
             Some(found) if found.kind == FoundKind::Unreadable => Err(Error::new(Kind::Failed, "it cannot be read")),
             _ => Ok(Vec::new()),
         }
@@ -173,8 +172,8 @@ impl Job<'_> {
         folder: Option<&Entry>,
     ) -> Result<Vec<(BucketPath, Entry)>> {
         let Some(id) = &folder.and_then(Entry::directory_id) else { return Ok(Vec::new()) };
-        let named = tree.past.children(&self.node.ledger, tree.end, id, b"", usize::MAX).map_err(errors::ledger)?;
-        let below = |name: &[u8]| path.join(OsStr::from_bytes(name)).map_err(|error| errors::fs(error.into()));
+        let named = tree.past.children(&self.node.ledger, tree.end, id, b"", usize::MAX)?;
+        let below = |name: &[u8]| path.join(OsStr::from_bytes(name)).map_err(|error| Error::from(FsError::from(error)));
         named.into_iter().map(|(name, entry)| Ok((below(&name)?, entry))).collect()
     }
 
@@ -186,7 +185,7 @@ impl Job<'_> {
             let (is_file, size) = (found.kind == FoundKind::File, found.size);
             match self.look_at(found, &mut it) {
                 Err(error) if error.errno() == Errno::NOENT => it.present = None,
-                looked => it.problem = looked.err().map(errors::fs),
+                looked => it.problem = looked.err().map(Error::from),
             }
             meter.add(u64::from(is_file), if is_file { size } else { 0 });
         }
@@ -248,7 +247,7 @@ impl Job<'_> {
             Some(Content::Symlink { .. }) => FoundKind::Symlink,
         };
         if it.kind() == Some(kind) {
-            it.metadata = Some(self.files.metadata(&it.path).map_err(errors::fs)?);
+            it.metadata = Some(self.files.metadata(&it.path)?);
         }
 
         // A folder that only leads to the paths of a footprint stays as it is.
@@ -283,6 +282,6 @@ impl Job<'_> {
     pub(super) fn place(&self, path: &[u8], wanted: Option<PastFound>) -> Result<Place> {
         let path = bucket_path(path)?;
         let recorded = self.now.entry(self.node, &tree_path(&path)?)?;
-        Ok(Place { found: self.stored.inspect(&path).map_err(errors::fs)?, path, wanted, recorded })
+        Ok(Place { found: self.stored.inspect(&path)?, path, wanted, recorded })
     }
 }

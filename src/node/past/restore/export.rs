@@ -8,12 +8,12 @@ use crate::api::lines::Lines;
 use crate::api::{self, TreeEntry, TreeLine};
 use crate::error::{Error, Kind, Result};
 use crate::name::bucket_path;
+use crate::node::Node;
 use crate::node::exclusions::Exclusions;
 use crate::node::past::content::KEPT_WITH_DAMAGE;
 use crate::node::past::{PastFound, PastTree, join, record};
 use crate::node::snapshots::{self, Rights, RightsAt};
 use crate::node::versions::{Versions, fetching_ahead};
-use crate::node::{Node, errors};
 use std::collections::{HashMap, HashSet};
 use std::io::Write;
 use std::ops::ControlFlow;
@@ -40,8 +40,7 @@ fn send(lines: &mut Lines, line: &TreeLine) -> Result<()> {
 }
 
 fn present_metadata(node: &Node, then: &PastTree, file: &PastFound) -> Result<Option<Metadata>> {
-    let is_present =
-        node.ledger.entry(&then.id, &file.stored_path).map_err(errors::ledger)?.as_ref() == Some(&file.entry);
+    let is_present = node.ledger.entry(&then.id, &file.stored_path)?.as_ref() == Some(&file.entry);
     let Some(bucket) = node.open_bucket(&then.id).filter(|_| is_present) else { return Ok(None) };
     // Without the file, the rights are found as for any other version.
     let on_disk = Restoring::metadata_in(&bucket.fs()?.stored(), &bucket_path(file.stored_path.as_bytes())?);
@@ -194,7 +193,7 @@ impl<'a> Export<'a> {
             });
             if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        walked.map_err(errors::ledger).and(visited).map(|()| excluded)
+        walked.map_err(Error::from).and(visited).map(|()| excluded)
     }
 
     /// Refuse the tree if a content is not kept. Returns the number of its bytes, and its contents.
@@ -239,7 +238,7 @@ impl<'a> Export<'a> {
         let content = self.then.open(node, found);
         let mut pieces = content.map(|content| content.correcting().all());
         loop {
-            match pieces.as_mut().map_err(|error| error.clone()).and_then(|it| it.next_piece().map_err(errors::fs)) {
+            match pieces.as_mut().map_err(|error| error.clone()).and_then(|it| it.next_piece().map_err(Error::from)) {
                 Ok(Some(piece)) => {
                     send(lines, &TreeLine::Data { size: piece.len() as u64 })?;
                     lines.write_all(&piece).map_err(|_| stopped())?;

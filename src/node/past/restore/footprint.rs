@@ -8,9 +8,9 @@ pub(super) use deleted::Selection;
 
 use super::content_of;
 use crate::error::{Error, Kind, Result};
+use crate::node::Node;
 use crate::node::past::databases::{Fit, database_of, journals_of};
 use crate::node::past::{PastFound, PastTree};
-use crate::node::{Node, errors};
 use crate::who::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -61,7 +61,7 @@ impl Footprint {
                 if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             },
         );
-        visited.map_err(errors::ledger)?;
+        visited?;
         result?;
 
         if replay.found.wanted.is_empty() && replay.found.of_others.is_empty() {
@@ -156,7 +156,7 @@ impl<'a> Replay<'a> {
         let (Some(body), Some(index)) = (body, logged.index.filter(|index| *index < self.now.end)) else {
             return Ok(());
         };
-        let record = self.records.of(&self.node.attribution, logged).map_err(errors::ledger)?;
+        let record = self.records.of(&self.node.attribution, logged)?;
         let accounts: Vec<String> =
             record.iter().flat_map(|record| &record.by).filter_map(|actor| actor.account()).collect();
 
@@ -232,7 +232,7 @@ impl<'a> Replay<'a> {
             paths.push(path.clone());
             ControlFlow::Continue(())
         });
-        walked.map_err(errors::ledger)?;
+        walked?;
 
         for path in paths {
             self.touch(path.as_bytes(), index)?;
@@ -282,8 +282,8 @@ impl<'a> Replay<'a> {
     fn spare_moved(&mut self) -> Result<()> {
         let (ledger, past) = (&self.node.ledger, &self.now.past);
         while let Some(file) = self.displaced.pop() {
-            if let Some(document) = past.document(ledger, file.end, &file.stored_path).map_err(errors::ledger)?
-                && let Some(path) = past.document_path(ledger, self.now.end, document).map_err(errors::ledger)?
+            if let Some(document) = past.document(ledger, file.end, &file.stored_path)?
+                && let Some(path) = past.document_path(ledger, self.now.end, document)?
             {
                 self.leave(path.as_bytes());
             }
@@ -366,8 +366,7 @@ impl<'a> Replay<'a> {
     /// Whether this is a folder with an entry that the account has not changed.
     fn is_occupied(&self, path: &TreePath, present: Option<&PastFound>) -> Result<bool> {
         let Some(id) = present.map(|found| &found.entry).and_then(Entry::directory_id) else { return Ok(false) };
-        let children =
-            self.now.past.children(&self.node.ledger, self.now.end, &id, b"", usize::MAX).map_err(errors::ledger)?;
+        let children = self.now.past.children(&self.node.ledger, self.now.end, &id, b"", usize::MAX)?;
         Ok(children.iter().any(|(name, _)| !self.found.wanted.contains_key(&[path.as_bytes(), b"/", name].concat())))
     }
 }

@@ -4,7 +4,6 @@ use super::Restore;
 use crate::api::Beginning;
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
-use crate::node::errors;
 use crate::node::past::file_versions::{Version, visit_versions};
 use crate::node::past::former_name::Follow;
 use crate::node::past::moment::Progress;
@@ -104,7 +103,7 @@ impl Restore<'_> {
                 read.is_ok() || hash().is_some_and(|found| found.hashes.blake3 == hashes.blake3)
             }
             Content::Symlink { target } => {
-                let found = fs.stored().inspect(&bucket.stored_path(self.path)?).map_err(errors::fs)?;
+                let found = fs.stored().inspect(&bucket.stored_path(self.path)?)?;
                 found.is_some_and(|found| found.target.as_ref() == Some(target))
             }
         })

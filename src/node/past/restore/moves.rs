@@ -5,7 +5,6 @@ use super::parents::NARROWED;
 use super::steps::{Step, Steps};
 use crate::error::Result;
 use crate::name::bucket_path;
-use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::PastFound;
 use std::collections::HashMap;
@@ -63,7 +62,7 @@ impl Job<'_> {
     }
 
     pub(super) fn document(&self, end: u64, path: &TreePath) -> Result<Option<u64>> {
-        self.now.past.document(&self.node.ledger, end, path).map_err(errors::ledger)
+        Ok(self.now.past.document(&self.node.ledger, end, path)?)
     }
 
     /// The file that a step writes, if its name is free.
@@ -76,7 +75,7 @@ impl Job<'_> {
 
     /// A present file, if it has its recorded content.
     fn intact(&self, recorded: &PastFound) -> Result<Option<Observed>> {
-        let found = self.stored.inspect(&bucket_path(recorded.stored_path.as_bytes())?).map_err(errors::fs)?;
+        let found = self.stored.inspect(&bucket_path(recorded.stored_path.as_bytes())?)?;
         let Some((found, (size, blake3))) = found.zip(recorded.entry.hashed()) else { return Ok(None) };
 
         // If it cannot be read, its version is restored instead.

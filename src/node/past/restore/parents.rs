@@ -4,10 +4,10 @@ use super::Job;
 use super::compare::Difference;
 use crate::error::Result;
 use crate::name::bucket_path;
+use crate::node::Node;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{PastFound, PastTree};
 use crate::node::snapshots::{RightsAt, blocked_by};
-use crate::node::{Node, errors};
 use std::collections::HashMap;
 use std::collections::hash_map::Entry as Slot;
 use wizefs_fs::{BucketPath, Metadata};
@@ -114,7 +114,7 @@ impl Job<'_> {
         let mut blocked = 0;
         for path in parents_of(&bucket_path(former_path.as_bytes())?).filter(|path| !path.is_root()) {
             let path = tree_path(&path)?;
-            let Some(former) = past.entry(&node.ledger, end, &path).map_err(errors::ledger)? else { break };
+            let Some(former) = past.entry(&node.ledger, end, &path)? else { break };
             match parents.iter().find(|(_, txid)| *txid == Some(former.txid)) {
                 // It has come back too, and was narrowed if that was needed.
                 Some((same, _)) if written.get(same).is_some_and(|folder| folder.is_new) => break,
@@ -126,7 +126,7 @@ impl Job<'_> {
             for (path, _) in &parents {
                 present.push(match written.get(path) {
                     Some(folder) => folder.metadata.clone(),
-                    None => self.files.metadata(path).map_err(errors::fs)?,
+                    None => self.files.metadata(path)?,
                 });
             }
             let folder = match former_folders.entry(former.txid) {

@@ -9,7 +9,6 @@ use super::{Job, content_of, is_long_name_folder, journals, unavailable};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::is_below;
-use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::{PastFound, is_foreign, is_unhashed};
 use crate::node::snapshots::Rights;
@@ -18,6 +17,7 @@ use crate::parallel::in_parallel;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_fs::FsError;
 use wizefs_fs::{BucketPath, FoundKind, Observed};
 use wizefs_ledger::Entry;
 
@@ -126,7 +126,7 @@ impl Job<'_> {
     /// Make the plan for `differences`, in which each folder comes before what is in it.
     pub(super) fn plan(&self, differences: Vec<Difference>, is_whole: bool, meter: &Meter) -> Result<Plan> {
         // What programs have changed during the comparison must be in the ledger, so that it is noticed.
-        self.stored.drain().map_err(errors::fs)?;
+        self.stored.drain()?;
         let (differences, moves) =
             if self.query.delete { take_moves(self, differences) } else { (differences, BTreeMap::new()) };
         let mut planner = Planner {
@@ -253,13 +253,13 @@ impl Planner<'_> {
 
     fn add_specials(&mut self, folder: Difference) -> Result<()> {
         for (special, rights) in folder.specials {
-            let path = folder.path.join(OsStr::from_bytes(&special.name)).map_err(|error| errors::fs(error.into()))?;
+            let path = folder.path.join(OsStr::from_bytes(&special.name)).map_err(FsError::from)?;
             self.specials.insert(path.clone());
 
-            match self.job.stored.inspect(&path).map_err(errors::fs)? {
+            match self.job.stored.inspect(&path)? {
                 Some(found) if found.kind == FoundKind::Special => {
-                    if !self.job.files.metadata(&path).map_err(errors::fs)?.has_rights_of(&rights.metadata) {
-                        let present = self.job.files.observe(found).map_err(errors::fs)?;
+                    if !self.job.files.metadata(&path)?.has_rights_of(&rights.metadata) {
+                        let present = self.job.files.observe(found)?;
                         self.plan.steps.link.push(Step::write(path, What::Metadata, rights, Some(present)));
                     }
                 }
@@ -357,7 +357,7 @@ impl Planner<'_> {
         if file.is_written() {
             return Err(Error::new(Kind::Busy, "it is being written"));
         }
-        let newest = self.job.node.ledger.entry(&self.job.now.id, &tree_path(path)?).map_err(errors::ledger)?;
+        let newest = self.job.node.ledger.entry(&self.job.now.id, &tree_path(path)?)?;
         if newest.map(|entry| entry.txid) != recorded.map(|entry| entry.txid) {
             return Err(Error::new(Kind::Busy, "another program has just changed it"));
         }
@@ -416,7 +416,7 @@ impl Planner<'_> {
     fn check_replaced(&mut self, meter: &Meter) -> Result<()> {
         let (versions, id) = (Versions::of(self.job.node), &self.job.now.id);
         let is_lacking = |content: Stored| {
-            let read = || versions.open(id, content.0, &content.1)?.check().map_err(errors::fs);
+            let read = || versions.open(id, content.0, &content.1)?.check().map_err(Error::from);
             let read = meter.check().and_then(|()| if versions.is_in_store(id, content) { Ok(()) } else { read() });
             meter.add(0, content.0);
             read.is_err().then_some(content)

@@ -5,7 +5,6 @@ use super::{Job, content_of, is_long_name_folder};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::node::chain::marks::Marks;
-use crate::node::errors;
 use crate::node::files::ledger_paths::tree_path;
 use crate::node::past::PastFound;
 use crate::node::snapshots::Rights;
@@ -146,7 +145,7 @@ struct Metered<'a, R> {
 
 impl<R: Read> Read for Metered<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let unread = |error: io::Error| errors::fs(error.downcast::<FsError>().unwrap_or_else(FsError::from));
+        let unread = |error: io::Error| Error::from(error.downcast::<FsError>().unwrap_or_else(FsError::from));
         match self.meter.check().and_then(|()| self.content.read(buffer).map_err(unread)) {
             Ok(count) => {
                 self.meter.add(0, count as u64);
@@ -237,14 +236,14 @@ impl Job<'_> {
             Step::Move(file, to) | Step::MoveToReplace(file, to) => self.files.rename(file, to),
             Step::Write(write) => return self.write(write, steps, meter),
         };
-        taken.map(|()| Applied::default()).map_err(errors::fs)
+        Ok(taken.map(|()| Applied::default())?)
     }
 
     fn write(&self, step: &Write, steps: &Steps, meter: &Meter) -> Result<Applied> {
         let Write { path, what, rights, present, follows_move } = step;
         let mut metadata = rights.metadata.clone();
         if let Some((folder, _)) = path.split_last().filter(|_| rights.inherits_owner) {
-            let parent = self.files.metadata(&folder).map_err(errors::fs)?;
+            let parent = self.files.metadata(&folder)?;
             (metadata.uid, metadata.gid) = (parent.uid, parent.gid);
         }
         let mut mark = Mark::None;
@@ -255,7 +254,7 @@ impl Job<'_> {
         }
         let files = self.files.marked(mark);
         let replacing = || if *follows_move { Replacing::Anything } else { present.as_ref().into() };
-        let write = |source: Source<'_>| files.write(path, source, &metadata, replacing()).map_err(errors::fs);
+        let write = |source: Source<'_>| files.write(path, source, &metadata, replacing()).map_err(Error::from);
 
         let wanted = match what {
             What::Link(other, blake3) => return write(Source::Link(other, *blake3)),
@@ -271,8 +270,7 @@ impl Job<'_> {
         if let Some((size, blake3)) = wanted.entry.hashed() {
             // Another path would have to find the content again.
             if !steps.is_repeated(&blake3)
-                && let Some(applied) =
-                    files.move_back(path, (size, blake3), &metadata, replacing()).map_err(errors::fs)?
+                && let Some(applied) = files.move_back(path, (size, blake3), &metadata, replacing())?
             {
                 meter.add(0, size);
                 return Ok(applied);

@@ -4,9 +4,9 @@ use super::{Footprint, Replay};
 use crate::api;
 use crate::error::{Error, Kind, Result};
 use crate::name::{bucket_path, pasted};
+use crate::node::Node;
 use crate::node::past::PastTree;
 use crate::node::past::deleted::{Deleted, Group, Whole};
-use crate::node::{Node, errors};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use std::collections::HashMap;
@@ -137,14 +137,14 @@ impl Chooser<'_> {
     fn add_tree(&mut self, folder: &TreePath, index: u64, beside: &TreePath) -> Result<()> {
         let Chooser { node, now, .. } = *self;
         let end = now.first_removal_before(node, folder, index)?.map_or(index, |(first, _)| first);
-        let top = now.past.entry(&node.ledger, end, folder).map_err(errors::ledger)?;
+        let top = now.past.entry(&node.ledger, end, folder)?;
 
         let mut entries = Vec::from_iter(top.map(|entry| (folder.clone(), entry)));
         let walked = now.past.walk(&node.ledger, end, folder, &mut |path, entry| {
             entries.push((path.clone(), entry.clone()));
             ControlFlow::Continue(())
         });
-        walked.map_err(errors::ledger)?;
+        walked?;
 
         for (path, entry) in entries {
             let place = rebased(&path, folder, beside)?;

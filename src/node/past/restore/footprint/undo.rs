@@ -4,10 +4,10 @@ use super::{Footprint, Replay, moved, path_of};
 use crate::api::Beginning;
 use crate::error::{Error, Kind, Result};
 use crate::name::pasted;
+use crate::node::Node;
 use crate::node::past::databases::{database_of, journals_of};
 use crate::node::past::{PastTree, top_folder};
 use crate::node::snapshots::RightsAt;
-use crate::node::{Node, errors};
 use std::ops::ControlFlow;
 use wizefs_fs::{BucketPath, Metadata};
 use wizefs_ledger::{Cause, Entry, FileOp, Order, TreePath};
@@ -24,7 +24,7 @@ impl Replay<'_> {
         let mut first: Option<u64> = None;
 
         snapshots.each_change(then.end..now.end, Order::OldestFirst, &mut |change, logged, index| {
-            let record = self.records.of(&node.attribution, logged).map_err(errors::ledger)?;
+            let record = self.records.of(&node.attribution, logged)?;
             let since = end.max(*first.get_or_insert(index));
             let is_own = match record.map(|record| record.by.iter().find_map(|actor| actor.restore)) {
                 Some(Some(mark)) => {
@@ -73,7 +73,7 @@ impl Replay<'_> {
 
         let op = last.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
         let is_moved = matches!(op, Some(FileOp::Rename { .. })) && left.content_txid() == now.content_txid();
-        let record = self.records.of(&self.node.attribution, &last).map_err(errors::ledger)?;
+        let record = self.records.of(&self.node.attribution, &last)?;
         Ok(left == now || is_moved || record.is_some_and(|record| record.by.iter().any(|by| by.restore.is_some())))
     }
 
