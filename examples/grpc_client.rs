@@ -5,8 +5,10 @@
 use std::error::Error;
 
 use tonic::transport::Channel;
-use wizefs::grpc::generated::wize_fs_service_client::WizeFsServiceClient;
-use wizefs::grpc::generated::{FilesystemRequest, GetRequest, PutRequest};
+use wizefs_server::grpc::generated::FilesystemRequest;
+use wizefs_server::grpc::generated::GetRequest;
+use wizefs_server::grpc::generated::PutRequest;
+use wizefs_server::grpc::generated::wize_fs_service_client::WizeFsServiceClient;
 
 const ORIGIN: &str = "GRPC1";
 const FILE: &str = "test.txt";

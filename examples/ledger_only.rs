@@ -6,7 +6,7 @@ use std::error::Error;
 use std::ops::ControlFlow;
 
 use wizefs_ledger::{
-    BucketKind, Cause, Checkpoint, Content, Draft, Evidence, FileOp, Hash, Hashes, History, Label, Ledger, LogKey,
+    BucketKind, Cause, Checkpoint, Content, Draft, Evidence, FileOp, Hash, Hashes, Label, Ledger, LogKey, LogScope,
     OpenOptions, Order, Put, Statement, TreePath, Vkey, Wallet,
 };
 
@@ -37,7 +37,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     // The history of a file continues through the rename of its directory.
     let path = TreePath::new("diary/today.txt")?;
-    for logged in ledger.history(&History::Path(bucket, path), Order::NewestFirst, None, 10)? {
+    for logged in ledger.history(&LogScope::Path(bucket, path), Order::NewestFirst, None, 10)? {
         println!("log entry {:?}: {}", logged.index, logged.txid);
     }
 

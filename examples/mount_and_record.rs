@@ -5,11 +5,11 @@
 use std::error::Error;
 use std::sync::Arc;
 
-use wizefs::notary::Notary;
 use wizefs_fs::{BucketOptions, Durability, LoopbackBucket, MountOptions};
 use wizefs_ledger::{
-    BucketKind, Content, Draft, FileOp, Hash, History, Label, Ledger, LogKey, OpenOptions, Order, Statement, Wallet,
+    BucketKind, Content, Draft, FileOp, Hash, Label, Ledger, LogKey, LogScope, OpenOptions, Order, Statement, Wallet,
 };
+use wizefs_storage::chain::notary::Notary;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let dir = tempfile::tempdir()?;
@@ -58,7 +58,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     bucket.retire(report.through);
     println!("block {} holds {} transactions", block.header.height, block.header.count);
 
-    for logged in ledger.history(&History::Bucket(id), Order::OldestFirst, None, 100)? {
+    for logged in ledger.history(&LogScope::Bucket(id), Order::OldestFirst, None, 100)? {
         let transaction = logged.transaction.ok_or("erased")?;
         let what = transaction.file().map_or("create docs".to_owned(), |file| describe(&file.op));
         println!("{} {what}", logged.txid);

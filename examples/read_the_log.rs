@@ -6,9 +6,12 @@ use std::error::Error;
 use std::path::Path;
 
 use axum::http::Method;
-use wizefs::api::{LogLine, Status};
-use wizefs::client::{Client, segment};
-use wizefs::config::{Config, ListenArgs};
+use wizefs::client::Client;
+use wizefs_api::LogLine;
+use wizefs_api::Status;
+use wizefs_api::url::segment;
+use wizefs_datadir::config::Config;
+use wizefs_datadir::config::ListenArgs;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let args: Vec<String> = std::env::args().skip(1).collect();

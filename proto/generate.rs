@@ -1,4 +1,4 @@
-//! `src/grpc/generated.rs` and `src/grpc/descriptors.bin` from `wizefs.proto`. With `--check` it only says whether they are
+//! `crates/server/src/grpc/generated.rs` and `crates/server/src/grpc/descriptors.bin` from `wizefs.proto`. With `--check` it only says whether they are
 //! current.
 
 use std::error::Error;
@@ -12,7 +12,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     // Of the checkout that runs it: clones that share a target folder share this program too.
     let here = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").ok_or("run it with cargo")?);
     let here = here.as_path();
-    let room = here.join("../src/grpc");
+    let room = here.join("../crates/server/src/grpc");
     let made = [("generated.rs", code(here)?), ("descriptors.bin", descriptors(here)?)];
     let check = std::env::args().nth(1).as_deref() == Some("--check");
     for (name, bytes) in made {
@@ -21,7 +21,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             fs::write(&path, bytes)?;
         } else if fs::read(&path)? != bytes {
             let how = "cargo run --manifest-path proto/Cargo.toml";
-            return Err(format!("src/grpc/{name} is not what proto/wizefs.proto says: {how}").into());
+            return Err(format!("crates/server/src/grpc/{name} is not what proto/wizefs.proto says: {how}").into());
         }
     }
     Ok(())

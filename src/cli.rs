@@ -6,12 +6,12 @@
 pub mod fstab;
 
 use crate::cmd;
-use crate::error::Kind;
 use crate::terminal::commands::CommandList;
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args, ColorChoice, Parser, Subcommand};
 use std::ffi::OsString;
 use std::path::PathBuf;
+use wizefs_api::error::Kind;
 
 /// The examples below the help.
 pub(crate) const EXAMPLES: &str = "\
@@ -27,7 +27,6 @@ Examples:
 
 Global options and options of the node have variables: --root is WIZEFS_ROOT, --listen is WIZEFS_LISTEN, and so on.
 Help for a command: wizefs COMMAND --help. Help with a problem: wizefs doctor.";
-
 /// Files and folders, for the manual.
 pub(crate) const FILES: [(&str, &str); 6] = [
     (
@@ -378,5 +377,15 @@ mod tests {
         check("wizefs list --json -q --root /r", (true, true, "/r"));
         check("wizefs c docs --root=/r", (false, false, "/r"));
         check("wizefs --root /r m docs -f --notifypid 7", (false, false, "/r"));
+    }
+
+    #[test]
+    fn each_action_is_a_command() {
+        for action in wizefs_api::problem::Action::samples(&wizefs_api::name::BucketName::new("docs").unwrap()) {
+            let line = action.to_string();
+            let refusal = CommandLine::try_parse_from(line.split(' ')).err();
+            assert!(refusal.is_none_or(|refusal| refusal.kind() == clap::error::ErrorKind::DisplayHelp), "{line}");
+            assert!(line.len() < 60, "{line}");
+        }
     }
 }

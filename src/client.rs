@@ -10,14 +10,6 @@ mod waiting;
 pub(crate) use mixed::Part;
 pub(crate) use waiting::say_on;
 
-pub use crate::api::url::segment;
-pub(crate) use crate::api::url::{route, segments};
-use crate::api::{ErrorBody, NOTE_FIELD, Working, note_text, warnings_in, warnings_in_fields};
-use crate::config::Config;
-use crate::error::{Error, Kind, Result};
-use crate::node::{Node, Role, uncovered};
-use crate::rest;
-use crate::root::{Root, RootLock, lock_holder, socket};
 use crate::terminal::Progress;
 use crate::terminal::interrupt::{self, interrupted};
 use axum::Router;
@@ -38,6 +30,14 @@ use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 use version::Accepted;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{ErrorBody, NOTE_FIELD, Working, note_text, warnings_in, warnings_in_fields};
+use wizefs_datadir::config::Config;
+use wizefs_datadir::root::{Root, RootLock, lock_holder, socket};
+use wizefs_node::Node;
+use wizefs_server::rest;
+use wizefs_storage::mounts::in_place::uncovered;
+use wizefs_storage::run_mode::RunMode;
 
 /// How long a node inside the command may take to stop after an interrupt.
 const SETTLE_PATIENCE: Duration = Duration::from_secs(30);
@@ -80,14 +80,14 @@ impl Client {
         match (found, lock) {
             (Some(client), _) => client,
             (None, Err(e)) => Err(e),
-            (None, Ok(lock)) => Client::own(Node::open(config, lock, Role::Command, &|_| ())?),
+            (None, Ok(lock)) => Client::own(Node::open(config, lock, RunMode::Command, &|_| ())?),
         }
     }
 
     /// Reach a node that this process has opened.
     pub(crate) fn own(node: Arc<Node>) -> Result<Client> {
-        let root = node.root().clone();
-        let router = rest::router(Arc::clone(&node));
+        let root = node.root.clone();
+        let router = rest::router(Arc::clone(&node), &Arc::default());
         Ok(Client {
             runtime: runtime()?,
             transport: Transport::Own { node, router },
@@ -121,7 +121,7 @@ impl Client {
     pub fn notes(&self) -> Vec<String> {
         match &self.transport {
             Transport::Own { node, .. } => {
-                node.uncovered().iter().map(|(name, folder)| uncovered(name, folder)).collect()
+                node.mounts.uncovered().iter().map(|(name, folder)| uncovered(name, folder)).collect()
             }
             Transport::Socket(_) => Vec::new(),
         }

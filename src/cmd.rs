@@ -67,16 +67,16 @@ pub(crate) mod versions;
 pub(crate) mod wallet;
 pub(crate) mod witness;
 
-use crate::api::ErrorBody;
 use crate::cli::{Command, Global};
 use crate::client::Client;
-use crate::config::{Config, Listen, ListenArgs};
-use crate::error::{Error, Kind, Result, listed};
-use crate::root::{Root, RootLock, socket, trial};
-use crate::service::{self, PACKAGED_ROOT, Unit};
 use crate::terminal::Terminal;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::ErrorBody;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_datadir::config::{Config, Listen, ListenArgs};
+use wizefs_datadir::root::{Root, RootLock, socket, trial};
+use wizefs_datadir::service::{self, PACKAGED_ROOT, Unit};
 
 /// What every command gets: the global options, and where to print.
 #[derive(Clone)]
@@ -93,7 +93,7 @@ impl Context {
     /// Call this before a command erases versions. On a full disk, the root cannot be opened otherwise.
     pub(crate) fn prepare_erasure(&self) -> Result<()> {
         // Opening the root reports that it is full, or belongs to somebody else.
-        drop(wizefs_ledger::prepare_erasure_in(&crate::root::Root::new(&self.config()?.root).ledger()));
+        drop(wizefs_ledger::prepare_erasure_in(&wizefs_datadir::root::Root::new(&self.config()?.root).ledger()));
         Ok(())
     }
 
@@ -157,7 +157,7 @@ impl Context {
             self.warn_of_owner(&config);
             // What a script would not show is left for the next command or node.
             if !self.global.json && !self.global.quiet {
-                crate::migrations::news::tell(&Root::new(&config.root), |text| self.out.warn(text));
+                wizefs_storage::migrations::news::tell(&Root::new(&config.root), |text| self.out.warn(text));
             }
         }
         client.notes().iter().for_each(|note| self.out.warn(note));

@@ -11,7 +11,7 @@ use std::process::Command;
 
 /// Gets the folder with the samples, in which it may write.
 type Setup = fn(&Path) -> Target;
-type Parser = Box<dyn Fn(&[u8]) -> bool + Send + Sync>;
+pub type Parser = Box<dyn Fn(&[u8]) -> bool + Send + Sync>;
 
 /// scripts/fuzz.sh reads the names from these lines.
 const TARGETS: &[(&str, Setup)] = &[

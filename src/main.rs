@@ -12,8 +12,11 @@ use std::process::ExitCode;
 use wizefs::cli::{Command, CommandLine, fstab};
 use wizefs::cmd::completions::VARIABLE;
 use wizefs::cmd::{self, Context};
-use wizefs::error::{EXIT_BY_SIGNAL, EXIT_CODES, Error, Kind};
 use wizefs::terminal::{Terminal, interrupt, stdin, talk};
+use wizefs_api::error::EXIT_BY_SIGNAL;
+use wizefs_api::error::EXIT_CODES;
+use wizefs_api::error::Error;
+use wizefs_api::error::Kind;
 
 /// The C library calls what is in this section before `main`.
 #[used]
@@ -167,9 +170,9 @@ fn trace(cli: &CommandLine) {
         (false, true) => "info",
         (false, false) if matches!(cli.command, Command::Mount(_) | Command::Node(_)) => "warn",
         // A command that is its own node already prints the error of its failed request.
-        (false, false) => "warn,wizefs::rest=error,wizefs::http=error",
+        (false, false) => "warn,wizefs_api::response=error,wizefs_server::rest=error,wizefs_server::http=error",
     };
-    wizefs::trace::start(default);
+    wizefs_server::trace::start(default);
 }
 
 #[cfg(test)]

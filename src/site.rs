@@ -13,7 +13,6 @@ pub(crate) mod surprises;
 
 /// The largest site that is followed, in bytes.
 pub(crate) const MOST_BYTES: u64 = 1 << 30;
-
 /// The hashes of all other files, as `sha256sum` writes them.
 pub(crate) const SUMS: &str = "SHA256SUMS";
 /// The proof of that file.

@@ -4,24 +4,22 @@
 //! UTF-8. Colours follow `--color`, NO_COLOR, CLICOLOR_FORCE and TERM=dumb (crate anstream removes them).
 
 pub(crate) mod commands;
-mod dropped;
 pub mod interrupt;
 mod progress;
 pub mod stdin;
 mod table;
 pub(crate) mod warnings;
 
-pub(crate) use crate::quantity::{count, short, size};
 pub use progress::{Measure, Progress};
 pub use table::Table;
 
-use crate::api::{ErrorBody, Warned};
-use crate::error::{Error, Kind, Result};
-use crate::name::{escape, pasted};
 use interrupt::unless_interrupted;
 use serde::Serialize;
 use std::io::{IsTerminal, Write};
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{escape, pasted};
+use wizefs_api::{ErrorBody, Warned};
 
 /// How a command prints.
 #[derive(Debug, Clone, Copy)]

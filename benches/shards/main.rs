@@ -17,11 +17,12 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
-use wizefs::peer::{Expected, PeerKeys};
-use wizefs::root::Root;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::shard::{ProvenAnchor, ShardOp, ShardStatement};
 use wizefs_ledger::store::memory::MemoryStore;
 use wizefs_ledger::{Draft, Label, Ledger, LogKey, OpenOptions, Pair, Statement, Wallet};
+use wizefs_peer::Expected;
+use wizefs_peer::PeerKeys;
 
 /// Any error is printed and ends the run.
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;

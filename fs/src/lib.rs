@@ -8,6 +8,8 @@
 //! (what is reported), [`intent`] and `settle` (how no change is missed), [`LoopbackBucket`] (everything together), [`fuse`] (the
 //! kernel).
 
+#![warn(missing_docs)]
+
 pub mod actor;
 mod any_bucket;
 mod baseline;

@@ -148,7 +148,7 @@ pub enum Space {
 
 /// Which transactions a history contains.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum History {
+pub enum LogScope {
     /// All.
     All,
     /// Those of one bucket, including its creation and deletion.

@@ -5,6 +5,8 @@
 //! [`proof`] offline, and [`fsck_dir`] rebuilds everything from the first block. `docs/FORMAT.md` describes every byte. This crate
 //! does not use file systems, an async runtime or the network.
 
+#![warn(missing_docs)]
+
 mod address;
 pub mod block;
 mod bucket_key;
@@ -40,7 +42,7 @@ pub use address::{AddressHash, BadAddress};
 pub use block::{Block, DEFAULT_STAMP_BITS, Genesis, Header, MAX_STAMP_BITS};
 pub use bucket_key::BucketKey;
 pub use chain::{
-    Adopted, Arrival, Bundle, ClockJump, Event, EventKind, Forgotten, Held, History, Ledger, LedgerError, Lifetime,
+    Adopted, Arrival, Bundle, ClockJump, Event, EventKind, Forgotten, Held, Ledger, LedgerError, Lifetime, LogScope,
     Logged, MergedBlock, Named, OpenError, OpenOptions, Order, Owner, Past, Removed, Replaced, Row, Space, Standing,
 };
 pub use checkpoint::{Checkpoint, CheckpointError, LogKey, Vkey};

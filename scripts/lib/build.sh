@@ -6,7 +6,10 @@ source scripts/lib/packages.sh
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/wizefs-target}"
 wizefs="$CARGO_TARGET_DIR/release/wizefs"
 rust_needed=1.100
-own_packages=(wizefs wizefs-{cluster,fs,ledger,zip})
+own_packages=(wizefs wizefs-{fs,ledger})
+for manifest in crates/*/Cargo.toml; do
+    [ "$manifest" = crates/tidy/Cargo.toml ] || own_packages+=("wizefs-$(basename "${manifest%/*}")")
+done
 
 say() { printf '%s\n' "$*"; }
 die() { printf 'start.sh: %s\n' "$*" >&2; exit 1; }

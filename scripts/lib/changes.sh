@@ -48,7 +48,12 @@ module_named_like() {
 tests_near() {
     case "$1" in
     Cargo.toml | Cargo.lock) printf 'package %s\n' "${own_packages[@]}" ;;
-    cluster/* | fs/* | ledger/* | zip/*) say "package wizefs-${1%%/*}" ;;
+    fs/* | ledger/*) say "package wizefs-${1%%/*}" ;;
+    crates/tidy/*) ;;
+    crates/*)
+        say "package wizefs-$(cut -d/ -f2 <<<"$1")"
+        module_named_like "$1"
+        ;;
     src/*)
         say "package wizefs"
         module_named_like "$1"

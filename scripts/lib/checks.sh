@@ -88,7 +88,7 @@ check_docs() {
     RUSTDOCFLAGS="-D warnings" cargo doc "${cargo_options[@]}" --no-deps
 }
 
-# src/grpc contains the code that is generated from proto/, so that a build does not need the compiler.
+# crates/server/src/grpc contains the code that is generated from proto/, so that a build does not need the compiler.
 check_generated() {
     CARGO_PROFILE_DEV_DEBUG=false cargo run -q --locked --manifest-path proto/Cargo.toml --target-dir "$tools/proto" -- --check
 }

@@ -4,8 +4,11 @@
 set -euo pipefail
 
 if [[ " $* " == *" --test "* ]]; then
-    # The tests of the libraries compute much. Those of wizefs leave that to the program.
-    if [ "${CARGO_PKG_NAME:-}" = wizefs ]; then level=0; else level=1; fi
+    case "${CARGO_PKG_NAME:-}" in
+    # Only these tests compute much themselves.
+    wizefs-cluster | wizefs-fs | wizefs-ledger | wizefs-zip) level=1 ;;
+    *) level=0 ;;
+    esac
     set -- "$@" -C "opt-level=$level" -C codegen-units=16 -C debug-assertions=off
 fi
 exec ${WIZEFS_RUSTC_WRAPPER:+"$WIZEFS_RUSTC_WRAPPER"} "$@"

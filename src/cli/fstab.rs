@@ -14,7 +14,6 @@ const NAMES: [&str; 2] = ["mount.wizefs", "mount.fuse.wizefs"];
 pub const EXIT_USAGE: u8 = 1;
 /// See [`EXIT_USAGE`].
 pub const EXIT_FAILED: u8 = 32;
-
 /// Options that are always true, or that only concern mount(8), systemd and the network.
 const IGNORED: [&str; 26] = [
     "rw",

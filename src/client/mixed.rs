@@ -1,8 +1,8 @@
 //! Replies of JSON lines, of which some announce bytes that follow them.
 
 use super::{Client, decode_line};
-use crate::error::Result;
 use serde::de::DeserializeOwned;
+use wizefs_api::error::Result;
 
 /// A part of such a reply.
 pub(crate) enum Part<'a, Line> {

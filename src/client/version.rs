@@ -4,14 +4,14 @@
 //! So each process behind `node.sock` is asked for its version first, on the connection that then carries the request.
 
 use super::{Client, ended_before_answer, failure, request};
-use crate::api::{PROGRAM_VERSION, VERSION_ROUTE};
-use crate::error::{Error, Kind, Result};
-use crate::service::Unit;
 use axum::body::Body;
 use axum::http::{Method, StatusCode};
 use http_body_util::BodyExt;
 use hyper::client::conn::http1::SendRequest;
 use rustix::process::Pid;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{PROGRAM_VERSION, VERSION_ROUTE};
+use wizefs_datadir::service::Unit;
 
 /// The nodes that get the requests of a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

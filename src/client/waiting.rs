@@ -1,9 +1,7 @@
 //! Tells the user why a command waits for a running node, once that takes unusually long.
 
 use super::{Client, Transport, decode, request};
-use crate::api::Status;
-use crate::terminal::{Terminal, count};
-use crate::warning::Warning;
+use crate::terminal::Terminal;
 use axum::body::Body;
 use axum::http::Method;
 use http_body_util::BodyExt;
@@ -11,6 +9,9 @@ use rustix::process::Pid;
 use std::future::pending;
 use std::sync::OnceLock;
 use std::time::Duration;
+use wizefs_api::Status;
+use wizefs_api::quantity::count;
+use wizefs_api::warning::Warning;
 
 /// How often to check whether the process of the node is stopped.
 const LOOK: Duration = Duration::from_secs(2);

@@ -2,14 +2,16 @@
 
 use super::confirm::{Effect, confirm};
 use super::{Context, complete, standing};
-use crate::api::{self, AcceptRequest, Accepted, ChangeKind, Changed, ForeignChange, Review, ReviewedPath, Unread};
-use crate::client::{route, segment, segments};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, Target, escape};
-use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, Target, escape};
+use wizefs_api::quantity::count;
+use wizefs_api::url::{route, segment, segments};
+use wizefs_api::{
+    self as api, AcceptRequest, Accepted, ChangeKind, Changed, ForeignChange, Review, ReviewedPath, Unread,
+};
 use wizefs_fs::BucketPath;
 
 /// The most bytes of paths in one request.
@@ -49,7 +51,7 @@ pub struct Args {
 /// Accept and print the transaction id.
 ///
 /// # Errors
-/// As `Node::accept`.
+/// As `Files::accept`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Target { bucket, path, .. } = super::real_path::target(context, &args.target)?;
     if args.all {

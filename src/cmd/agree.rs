@@ -2,11 +2,11 @@
 
 use super::confirm::{Effect, confirm};
 use super::{Context, parse_size, stake};
-use crate::api::{Agreed, NewAllowance, RequestLine, RequestList, StakeReply};
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
 use crate::terminal::{Table, Terminal};
 use axum::http::Method;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::url::segment;
+use wizefs_api::{Agreed, NewAllowance, RequestLine, RequestList, StakeReply};
 
 /// List the open requests, or agree to one.
 #[derive(Debug, clap::Args)]

@@ -1,12 +1,12 @@
 //! `wizefs notify` and `wizefs heartbeat`.
 
 use super::Context;
-use crate::api::{Alerts, AlertsChange, ProblemList};
-use crate::config::ListenArgs;
-use crate::error::Result;
-use crate::terminal::count;
 use axum::http::Method;
 use clap::builder::NonEmptyStringValueParser;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::count;
+use wizefs_api::{Alerts, AlertsChange, ProblemList};
+use wizefs_datadir::config::ListenArgs;
 
 /// Run a command when a problem begins or ends.
 #[derive(Debug, clap::Args)]

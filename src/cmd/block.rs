@@ -1,12 +1,12 @@
 //! `wizefs block` and `wizefs mine`.
 
 use super::Context;
-use crate::api::Block;
-use crate::client::segment;
-use crate::error::Result;
-use crate::name::escape;
-use crate::terminal::count;
 use axum::http::Method;
+use wizefs_api::Block;
+use wizefs_api::error::Result;
+use wizefs_api::name::escape;
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
 
 /// Print a block.
 #[derive(Debug, clap::Args)]
@@ -42,7 +42,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
 /// Seal the pending transactions, or an empty block. Both create the reward.
 ///
 /// # Errors
-/// As `Node::mine`.
+/// As `Wallets::mine`.
 pub(crate) fn mine(context: &Context, _args: &MineArgs) -> Result<()> {
     let block: Block = context.with_node(|client| client.call(Method::POST, "/v1/mine", None::<&()>))?;
     if context.out.json {

@@ -2,11 +2,12 @@
 
 use super::confirm::{Effect, confirm};
 use super::{Context, sending};
-use crate::api::{self, BoxLine, Boxes, NewBox};
-use crate::client::segment;
-use crate::error::Result;
-use crate::terminal::{Table, Terminal, count, short, size};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::url::segment;
+use wizefs_api::{self as api, BoxLine, Boxes, NewBox};
 
 /// Manage the mailboxes for encrypted messages.
 #[derive(Debug, clap::Args)]
@@ -68,7 +69,7 @@ impl Args {
 /// Do what the subcommand says.
 ///
 /// # Errors
-/// As `Node::add_box`, `Node::use_box` and `Node::remove_box`.
+/// As `Mail::add_box`, `Mail::use_box` and `Mail::remove_box`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, uri) = (&context.out, |name: &str| format!("/v1/boxes/{}", segment(name.as_bytes())));
     if let What::Remove { name, yes } = &args.what {

@@ -5,19 +5,20 @@ mod exclude;
 pub(super) mod versions;
 
 use super::{Context, complete};
-use crate::api::{
-    Copies, CopiesRequest, NewPassphrase, NewReaders, Passphrase, PassphraseChanged, Readers, Recovery, RecoveryRequest,
-};
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::passphrase::{PassArgs, beginning, read_secret};
-use crate::recovery_key;
-use crate::terminal::count;
+use crate::passphrase::PassArgs;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
+use wizefs_api::{
+    Copies, CopiesRequest, NewPassphrase, NewReaders, Passphrase, PassphraseChanged, Readers, Recovery, RecoveryRequest,
+};
+use wizefs_datadir::passphrase::{beginning, read_secret};
+use wizefs_datadir::recovery_key;
 use wizefs_ledger::BucketKey;
 
 /// Choose the copies, versions and exclusions of a bucket, hold it, change its passphrase, undelete it, or erase it.
@@ -100,7 +101,7 @@ enum What {
 /// Do what the subcommand says.
 ///
 /// # Errors
-/// As `Node::set_copies` and `Node::change_passphrase`.
+/// As `Holders::set_copies` and `Lifecycle::change_passphrase`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     match &args.what {
         What::Copies { origin, copies } => show_copies(context, &BucketName::new(origin)?, *copies),

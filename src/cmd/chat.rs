@@ -2,18 +2,19 @@
 
 use super::sending::{self, conversation_uri, exchange};
 use super::{Context, complete};
-use crate::api::{Contacts, Message, Messages, NewMessage, Staying};
 use crate::client::Client;
-use crate::config::ListenArgs;
-use crate::error::{Error, Kind, Result};
-use crate::name::escape;
 use crate::terminal::interrupt::unless_interrupted;
-use crate::terminal::{Table, Terminal, size};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{BufRead, IsTerminal};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::escape;
+use wizefs_api::quantity::size;
+use wizefs_api::{Contacts, Message, Messages, NewMessage, Staying};
+use wizefs_datadir::config::ListenArgs;
 
 /// How many messages are shown before the new ones.
 const FOLLOWED: usize = 100;
@@ -48,7 +49,7 @@ pub struct Args {
 /// List the conversations, show one, or send a message.
 ///
 /// # Errors
-/// As `Node::messages` and `Node::send_message`.
+/// As `Mail::messages` and `Mail::send_message`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let out = &context.out;
     let Some(who) = &args.who else { return context.with_node(|client| list(out, client)) };

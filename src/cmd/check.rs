@@ -3,11 +3,11 @@
 use super::meant::{self, ForPart};
 use super::status::last_findings;
 use super::{Context, complete};
-use crate::api::Checked;
-use crate::client::segment;
-use crate::error::{Kind, Result};
-use crate::terminal::{count, size};
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::Checked;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::quantity::{count, size};
+use wizefs_api::url::segment;
 
 /// Check the structure and mount state of a bucket.
 #[derive(Debug, clap::Args)]
@@ -26,7 +26,7 @@ pub struct Args {
 /// Check a bucket and print its problems; 1 if there are any.
 ///
 /// # Errors
-/// As `Node::check`.
+/// As `Inspector::check`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     let name = meant::bucket(context, &args.origin, ForPart::Command("verify"))?;
     let uri = format!("/v1/buckets/{}/check", segment(args.origin.as_bytes()));
@@ -46,11 +46,11 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
         context.out.line(&format!(
             "{} {name}: {what} at {}",
             context.out.mark(checked.ok),
-            crate::name::escape(&checked.backing.display().to_string())
+            wizefs_api::name::escape(&checked.backing.display().to_string())
         ))?;
     }
     for problem in &checked.problems {
-        context.out.line(&format!("    {}", crate::name::escape(problem)))?;
+        context.out.line(&format!("    {}", wizefs_api::name::escape(problem)))?;
     }
     Ok(exit)
 }

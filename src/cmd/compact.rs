@@ -2,12 +2,12 @@
 
 use super::meant::{self, ForPart};
 use super::{Context, complete};
-use crate::api::Compacted;
-use crate::client::segment;
-use crate::error::Result;
-use crate::terminal::size;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::Compacted;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::size;
+use wizefs_api::url::segment;
 
 /// Rewrite the archive of an lz bucket without holes.
 #[derive(Debug, clap::Args)]
@@ -25,7 +25,7 @@ pub struct Args {
 /// Compact the archive, and print what that saved.
 ///
 /// # Errors
-/// As `Node::compact`.
+/// As `OpenBuckets::compact`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     let uri = format!("/v1/buckets/{}/compact", segment(name.as_str().as_bytes()));

@@ -2,17 +2,18 @@
 //!
 //! It answers immediately, waits for no lock, and prints nothing if something cannot be read.
 
-use crate::api::Entries;
-use crate::client::{Client, segment, segments};
-use crate::config::{Config, ListenArgs};
-use crate::name::BucketKind;
-use crate::registry::{BucketConf, Registry};
-use crate::root::Root;
+use crate::client::Client;
 use base64::Engine;
 use clap_complete::engine::CompletionCandidate;
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::PathBuf;
+use wizefs_api::name::BucketKind;
+use wizefs_api::url::{segment, segments};
+use wizefs_api::{self as api, Entries};
+use wizefs_datadir::config::{Config, ListenArgs};
+use wizefs_datadir::registry::{BucketConf, Registry};
+use wizefs_datadir::root::Root;
 
 /// The most candidates that are useful.
 const MOST: usize = 2_000;
@@ -74,13 +75,14 @@ pub(super) fn files(current: &OsStr) -> Vec<CompletionCandidate> {
 
 /// Names of wallets.
 pub(super) fn wallets(current: &OsStr) -> Vec<CompletionCandidate> {
-    let kept = config().and_then(|config| crate::wallets::list(&Root::new(&config.root)).ok()).unwrap_or_default();
+    let kept =
+        config().and_then(|config| wizefs_datadir::wallets::list(&Root::new(&config.root)).ok()).unwrap_or_default();
     offer(current, kept.into_iter().map(|wallet| wallet.name.into_bytes()).collect())
 }
 
 /// Names of contacts, unless the messages are encrypted.
 pub(super) fn contacts(current: &OsStr) -> Vec<CompletionCandidate> {
-    let conf = known().into_iter().find(|conf| conf.role == Some(crate::api::BucketRole::Messages));
+    let conf = known().into_iter().find(|conf| conf.role == Some(api::BucketRole::Messages));
     let folders = conf.and_then(|conf| std::fs::read_dir(conf.originpath).ok()).into_iter().flatten().flatten();
     let people = folders.filter(|folder| folder.path().join("card").is_file());
     offer(current, people.map(|folder| folder.file_name().into_vec()).collect())
@@ -122,7 +124,7 @@ fn in_node(conf: &BucketConf, folder: &[u8]) -> Option<Vec<Vec<u8>>> {
     let client = Client::running(&config()?).ok()??;
     let uri = format!("/v1/buckets/{}/entries/{}", segment(conf.origin.as_str().as_bytes()), segments(folder));
     let found: Entries = client.get(&uri).ok()?;
-    let name = |entry: &crate::api::Entry| {
+    let name = |entry: &api::Entry| {
         let bytes = entry.path.path_b64.as_ref();
         let bytes = bytes.and_then(|text| base64::engine::general_purpose::STANDARD.decode(text).ok());
         let path = bytes.unwrap_or_else(|| entry.path.text().as_bytes().to_vec());

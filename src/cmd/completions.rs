@@ -1,9 +1,10 @@
 //! `wizefs completions`.
 
 use super::Context;
-use crate::error::{Error, Kind, Result};
 use clap_complete::env::{Bash, EnvCompleter, Fish, Zsh};
 use std::path::PathBuf;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// If this variable names a shell, the program answers the Tab key instead of running a command.
 pub const VARIABLE: &str = "WIZEFS_COMPLETE";
@@ -45,7 +46,7 @@ pub fn run(context: &Context, args: &Args) -> Result<()> {
         .map_err(|e| Error::io(Kind::Internal, "cannot write the script", &e))?;
     if context.out.json {
         let script = String::from_utf8_lossy(&script).into_owned();
-        return context.out.document(&serde_json::json!({"v": crate::api::V, "script": script}));
+        return context.out.document(&serde_json::json!({"v": api::V, "script": script}));
     }
     context.out.raw(&script)
 }

@@ -1,7 +1,7 @@
 //! Decides whether a command asks before it acts, and what it does if nobody can answer.
 
-use crate::error::{Error, Kind, Result};
 use crate::terminal::Terminal;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// What a command does that a person should agree to.
 #[derive(Debug, Clone, Copy)]

@@ -2,19 +2,19 @@
 
 use super::confirm::{Effect, confirm};
 use super::{Context, complete, sending};
-use crate::api::{CardRequest, ContactChanged, Contacts, NewContact, OwnCard};
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::box_protocol::host_address;
-use crate::features::mail::format::{card, sealing};
 use crate::site::fetch::Fetcher;
 use crate::terminal::{Table, Terminal, stdin};
-use crate::text_file;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::url::segment;
+use wizefs_api::{CardRequest, ContactChanged, Contacts, NewContact, OwnCard};
+use wizefs_datadir::text_file;
 use wizefs_ledger::AddressHash;
+use wizefs_mail::format::box_protocol::host_address;
+use wizefs_mail::format::{card, sealing};
 
 /// Manage the contacts for sharing and messages.
 #[derive(Debug, clap::Args)]
@@ -76,7 +76,7 @@ impl Args {
 /// Do what the subcommand says.
 ///
 /// # Errors
-/// As `Node::card`, `Node::add_contact` and `Node::remove_contact`.
+/// As `Mail::card`, `Mail::add_contact` and `Mail::remove_contact`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (out, uri) = (&context.out, |name: &str| format!("/v1/contacts/{}", segment(name.as_bytes())));
     let changed: ContactChanged = match &args.what {
@@ -151,7 +151,7 @@ fn read_card(given: &Path) -> Result<String> {
     }
     let url = host_address(word).map_or_else(|| word.to_owned(), |host| host + card::PATH);
     let odd = || Error::new(Kind::Usage, format!("{url:?} is not a web address")).without_hint();
-    let fetched = Fetcher::new(&url)?.small_at(crate::web::web_url(&url).ok_or_else(odd)?, card::MOST_BYTES)?;
+    let fetched = Fetcher::new(&url)?.small_at(wizefs_web::web_url(&url).ok_or_else(odd)?, card::MOST_BYTES)?;
     let missing = || Error::new(Kind::NotFound, format!("there is no card at {url}"));
     text_file::decode(&fetched.ok_or_else(missing)?).map_err(|_| missing())
 }

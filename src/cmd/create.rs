@@ -2,14 +2,9 @@
 
 use super::bucket::versions::{explain_limits, promise};
 use super::{Context, absolute, standing};
-use crate::api::{self, Create, CreateLine, Created, Passphrase, Progress, VersionsMode, VersionsReply};
-use crate::client::{Client, segment};
-use crate::config::ListenArgs;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::Rescue;
+use crate::client::Client;
 use crate::passphrase::PassArgs;
-use crate::terminal::{self, Measure, count, size};
+use crate::terminal::{self, Measure};
 use axum::http::Method;
 use clap::ValueEnum;
 use rustix::fs::MemfdFlags;
@@ -20,6 +15,13 @@ use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use wizefs_admin::lifecycle::rescue::Rescue;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_api::quantity::{count, size};
+use wizefs_api::url::segment;
+use wizefs_api::{self as api, Create, CreateLine, Created, Passphrase, Progress, VersionsMode, VersionsReply};
+use wizefs_datadir::config::ListenArgs;
 
 /// Create a bucket, or adopt a folder or archive as one.
 #[derive(Debug, clap::Args)]
@@ -81,7 +83,7 @@ pub struct Args {
 /// Create the bucket, print the result, and mount it if requested.
 ///
 /// # Errors
-/// As `Node::create` and `Node::mount`.
+/// As `Lifecycle::create` and `Mounts::mount`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.passfile.is_some() && args.from.is_none() && !args.encrypt {
         let text = "--passfile needs --encrypt, or --from with an archive that has encrypted members";
@@ -108,7 +110,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         let created = create(context, client, &request, args)?;
         print_exclusions(context, client, &created.bucket, &args.exclude);
         let uri = format!("/v1/buckets/{}/versions", segment(created.bucket.as_str().as_bytes()));
-        let is_staked = client.get::<crate::api::StakeReply>("/v1/stake").is_ok_and(|reply| reply.is_staked);
+        let is_staked = client.get::<api::StakeReply>("/v1/stake").is_ok_and(|reply| reply.is_staked);
         Ok((created, client.get::<VersionsReply>(&uri), is_staked))
     })?;
     let copied = request.from.as_deref().filter(|_| encrypts);
@@ -230,7 +232,7 @@ fn print_exclusions(context: &Context, client: &Client, name: &BucketName, asked
     let mut patterns = client.get::<api::ExclusionsReply>(&uri).map(|reply| reply.patterns).unwrap_or_default();
     patterns.retain(|pattern| !asked.contains(pattern));
     if !patterns.is_empty() {
-        let paths = crate::error::listed(&patterns);
+        let paths = wizefs_api::error::listed(&patterns);
         context
             .out
             .alert(&format!("these are excluded, because they cannot be read or are other FUSE mounts: {paths}"));

@@ -3,13 +3,13 @@
 use super::confirm::{Effect, confirm};
 use super::meant::{self, ForPart};
 use super::{Context, complete, offsite};
-use crate::api::{Buckets, Checked, Deleted, HoldReply, MountState, V};
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
-use crate::terminal::{count, size};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::{count, size};
+use wizefs_api::url::segment;
+use wizefs_api::{Buckets, Checked, Deleted, HoldReply, MountState, V};
+use wizefs_datadir::root::Root;
 
 /// Delete a bucket, which can be undone for its days; an adopted folder or archive is released.
 #[derive(Debug, clap::Args)]
@@ -44,7 +44,7 @@ pub struct Args {
 /// Ask a person on a terminal, delete the bucket, and print the result.
 ///
 /// # Errors
-/// As `Node::delete`.
+/// As `Lifecycle::delete`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let for_file = if args.dry_run { "remove --dry-run" } else { "remove" };
     let name = meant::bucket(context, &args.origin, ForPart::Command(for_file))?;
@@ -144,5 +144,9 @@ fn foretell(context: &Context, args: &Args, checked: &Checked) -> Result<()> {
         }));
     }
     let what = format!("would delete the bucket {origin} ({}), and keep it for {}", contents(checked), in_days(days));
-    context.out.line(&crate::name::escape(&if own { what } else { format!("{what}, and leave {backing} as it is") }))
+    context.out.line(&wizefs_api::name::escape(&if own {
+        what
+    } else {
+        format!("{what}, and leave {backing} as it is")
+    }))
 }

@@ -1,15 +1,16 @@
 //! `wizefs diff`.
 
 use super::{Context, complete, moment};
-use crate::api::{DiffChange, DiffLine, DiffSide};
-use crate::client::route;
-use crate::error::Result;
-use crate::name::Target;
-use crate::terminal::{Measure, Progress, size};
-use crate::when::When;
+use crate::terminal::{Measure, Progress};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
+use wizefs_api::error::Result;
+use wizefs_api::name::Target;
+use wizefs_api::quantity::size;
+use wizefs_api::url::route;
+use wizefs_api::when::When;
+use wizefs_api::{DiffChange, DiffLine, DiffSide};
 
 /// List what was added, changed, removed and moved between two moments.
 #[derive(Debug, clap::Args)]

@@ -8,12 +8,13 @@ mod places;
 mod versions;
 
 use super::Context;
-use crate::api::V;
-use crate::config::{Config, ListenArgs};
-use crate::error::{Kind, Result};
-use crate::root::Root;
-use crate::terminal::{Terminal, count};
+use crate::terminal::Terminal;
 use serde::Serialize;
+use wizefs_api::V;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::quantity::count;
+use wizefs_datadir::config::{Config, ListenArgs};
+use wizefs_datadir::root::Root;
 
 /// Check the installation, and suggest fixes.
 #[derive(Debug, clap::Args)]
@@ -86,7 +87,7 @@ impl Finding {
         Finding { status: Outcome::Error, ..Finding::warning(check, message, hint) }
     }
 
-    fn failed(check: &str, error: &crate::error::Error) -> Finding {
+    fn failed(check: &str, error: &wizefs_api::error::Error) -> Finding {
         Finding { status: Outcome::Error, hint: error.hint.clone(), ..Finding::ok(check, &error.message) }
     }
 }
@@ -151,7 +152,7 @@ fn show(out: &Terminal, found: &[Finding]) -> Result<()> {
             Outcome::Advice | Outcome::Warning => ("!", ""),
             Outcome::Error => (out.mark(false), ""),
         };
-        out.line(&format!("{mark} {check:width$}  {word}{}", crate::name::escape(message)))?;
+        out.line(&format!("{mark} {check:width$}  {word}{}", wizefs_api::name::escape(message)))?;
         if let Some(hint) = hint {
             out.hint(hint);
         }

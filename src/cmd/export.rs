@@ -1,20 +1,23 @@
 //! `wizefs export`.
 
 use super::{Context, complete, moment};
-use crate::api::{Exported, PackageLine};
-use crate::atomic_file::Replacement;
-use crate::client::{Client, Part, ended_early, route};
-use crate::error::{Error, Kind, Result};
-use crate::name::Target;
-use crate::package::sink::{Archive, Folder, Sink, Zip, check_passphrase};
-use crate::passphrase::{PassArgs, Secret};
-use crate::terminal::{Measure, Progress, Terminal, count, talk};
-use crate::when::When;
+use crate::client::{Client, Part, ended_early};
+use crate::passphrase::PassArgs;
+use crate::terminal::{Measure, Progress, Terminal, talk};
 use clap_complete::engine::ArgValueCompleter;
 use std::cell::OnceCell;
 use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::Target;
+use wizefs_api::quantity::count;
+use wizefs_api::url::route;
+use wizefs_api::when::When;
+use wizefs_api::{Exported, PackageLine};
+use wizefs_datadir::atomic_file::Replacement;
+use wizefs_datadir::passphrase::Secret;
+use wizefs_evidence::package::sink::{Archive, Folder, Sink, Zip, check_passphrase};
 
 /// Export a folder with its history and proofs, for an auditor.
 #[derive(Debug, clap::Args)]
@@ -87,7 +90,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     }
     expect_writable(&args.file).map_err(failed)?;
     let passphrase = args.aes.then(|| passphrase(out, args)).transpose()?;
-    let top = crate::package::names::top_folder(args.file.file_stem().unwrap_or_default().as_encoded_bytes());
+    let top = wizefs_evidence::package::names::top_folder(args.file.file_stem().unwrap_or_default().as_encoded_bytes());
     let exported = context.with_node(|client| {
         // The present gets the warnings about changes that are not recorded.
         let at = args.at.as_deref().filter(|when| !matches!(When::parse(when), Ok(When::Now)));
@@ -130,7 +133,8 @@ fn passphrase(out: &Terminal, args: &Args) -> Result<Secret> {
         && out.is_interactive()
         && out.confirm("This format makes guessing cheap. Use a random passphrase?")?
     {
-        let random = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a passphrase", &e))?;
+        let random =
+            wizefs_api::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a passphrase", &e))?;
         talk(&format!("The passphrase is {random}. Pass it on by another way than the archive."));
         return Ok(Secret::new(random.into_bytes()));
     }

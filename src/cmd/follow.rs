@@ -3,25 +3,27 @@
 mod listed;
 
 use super::{Context, complete};
-use crate::api::{
-    Buckets, Site, SiteChange, SiteNote, Sites, Standing, V, VersionsMode, VersionsReply, VersionsRequest, hex, unhex,
-};
-use crate::client::{Client, segment};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, escape};
-use crate::proof_check::{self, fingerprint};
+use crate::client::Client;
 use crate::site::fetch::Fetcher;
 use crate::site::fill::{Filling, Listing, change, known};
 use crate::site::sums::{self, MOST_SUMS, Sums};
 use crate::site::{KEY, MOST_BYTES, PROOF, STATE, SUMS, is_added, is_page};
-use crate::spool::{Spool, Spooled, expect_room};
-use crate::terminal::{Measure, Progress, count, size};
-use crate::text_file;
+use crate::terminal::{Measure, Progress};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::io::Cursor;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, escape};
+use wizefs_api::quantity::{count, size};
+use wizefs_api::url::segment;
+use wizefs_api::{
+    Buckets, Site, SiteChange, SiteNote, Sites, Standing, V, VersionsMode, VersionsReply, VersionsRequest, hex, unhex,
+};
+use wizefs_datadir::spool::{Spool, Spooled, expect_room};
+use wizefs_datadir::text_file;
+use wizefs_evidence::proof_check::{self, fingerprint};
 use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Checkpoint, Policy, StateProof};
 
@@ -66,7 +68,7 @@ impl Args {
 /// Fetch one site, or all that are followed.
 ///
 /// # Errors
-/// [`Kind::Damaged`], [`Kind::Untrusted`], [`Kind::Unreachable`]; as `Node::change_site`. Of several, the first failure.
+/// [`Kind::Damaged`], [`Kind::Untrusted`], [`Kind::Unreachable`]; as `Sites::change_site`. Of several, the first failure.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some((shard, bucket)) = args.url.as_deref().and_then(listed::parse) {
         let name = args.name.as_deref().map_or_else(|| Ok(bucket.clone()), BucketName::new)?;

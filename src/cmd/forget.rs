@@ -3,16 +3,17 @@
 use super::confirm::{Effect, confirm};
 use super::offsite::erased_where;
 use super::{Context, complete, moment};
-use crate::api::{ContentsErased, ErasedFile, Forgotten, WhyKept};
 use crate::client::Client;
-use crate::client::{route, segment};
-use crate::error::{Error, Kind, Result};
-use crate::name::{Target, pasted};
-use crate::terminal::{Measure, Progress, Terminal, count, size};
-use crate::when::{self, When};
+use crate::terminal::{Measure, Progress, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{Target, pasted};
+use wizefs_api::quantity::{count, size};
+use wizefs_api::url::{route, segment};
+use wizefs_api::when::{self, When};
+use wizefs_api::{ContentsErased, ErasedFile, Forgotten, WhyKept};
 
 /// Permanently erase old versions or a ledger entry.
 #[derive(Debug, clap::Args)]
@@ -63,7 +64,7 @@ pub struct Args {
 /// Ask, and erase.
 ///
 /// # Errors
-/// [`crate::error::Kind::Refused`] for a transaction that is unknown, pending, current or not about a file, and under a hold.
+/// [`wizefs_api::error::Kind::Refused`] for a transaction that is unknown, pending, current or not about a file, and under a hold.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     context.prepare_erasure()?;
     match &args.content {

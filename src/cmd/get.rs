@@ -1,19 +1,21 @@
 //! `wizefs get`.
 
 use super::{Context, complete, moment, overwrite, real_path, standing};
-use crate::api::{PastFile, Stored};
-use crate::atomic_file::Replacement;
-use crate::client::{Client, segment, segments};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, Target, bucket_path};
-use crate::terminal::{Measure, Progress, Terminal, size};
-use crate::when::When;
+use crate::client::Client;
+use crate::terminal::{Measure, Progress, Terminal};
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, Target, bucket_path};
+use wizefs_api::quantity::size;
+use wizefs_api::url::{segment, segments};
+use wizefs_api::when::When;
+use wizefs_api::{PastFile, Stored};
+use wizefs_datadir::atomic_file::Replacement;
 use wizefs_fs::BucketPath;
 
 /// Fetch a file, and compare it with the ledger.
@@ -59,7 +61,7 @@ struct Fetched {
 /// Download the file, compare it with the ledger, and only then give it its name.
 ///
 /// # Errors
-/// [`Kind::FileExists`] without `--force`, [`Kind::Damaged`] if content and ledger differ; as `Node::get`.
+/// [`Kind::FileExists`] without `--force`, [`Kind::Damaged`] if content and ledger differ; as `Files::get`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (bucket, path, dest) = operands(context, args)?;
     let Some((_, name)) = path.split_last() else {

@@ -2,12 +2,12 @@
 
 use super::meant::{self, ForPart};
 use super::{Context, complete};
-use crate::api::{HandRequest, Handed};
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
-use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
+use wizefs_api::{HandRequest, Handed};
 
 /// Make another machine the home of a bucket, where it is changed.
 #[derive(Debug, clap::Args)]
@@ -33,7 +33,7 @@ pub struct Args {
 /// Hand the bucket over, and print its new home.
 ///
 /// # Errors
-/// As `Node::hand`.
+/// As `Homes::hand`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let name = meant::bucket(context, &args.origin, ForPart::WholeBucket)?;
     let uri = format!("/v1/buckets/{}/home", segment(name.as_str().as_bytes()));

@@ -1,14 +1,15 @@
 //! `wizefs integrity`.
 
 use super::Context;
-use crate::api::{Integrity, IntegrityLine, Problem, Replayed};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
-use crate::name::escape;
-use crate::node::{integrity_of_folder, rebuild_folder};
-use crate::root::{Root, RootLock, container};
-use crate::terminal::{Measure, Progress, count};
+use crate::terminal::{Measure, Progress};
 use axum::http::Method;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::escape;
+use wizefs_api::quantity::count;
+use wizefs_api::{Integrity, IntegrityLine, Problem, Replayed};
+use wizefs_datadir::root::{Root, RootLock, container};
+use wizefs_storage::log::{integrity_of_folder, rebuild_folder};
 
 /// Check the whole ledger, from its first block.
 #[derive(Debug, clap::Args)]
@@ -39,19 +40,20 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     };
     let root = Root::new(&context.config()?.root);
     let report = if args.rebuild {
-        crate::root::format::expect_known_directory(&root)?;
+        wizefs_datadir::root::format::expect_known_directory(&root)?;
         // A container would start its node again after `wizefs stop`.
         let pause = container::pause(&root)?;
         if pause.is_some() {
             super::stop::end_node(&context.config()?)?;
         }
         // Do not wait for a node that serves.
-        let _lock = RootLock::wait(&root, || matches!(crate::root::socket::connect(root.path()), Ok(None)))?;
+        let _lock = RootLock::wait(&root, || matches!(wizefs_datadir::root::socket::connect(root.path()), Ok(None)))?;
         rebuild_folder(&root.ledger(), &mut heard)?
     } else {
         match context.with_node(|client| ask(client, &mut heard)) {
             Err(e)
-                if e.kind == Kind::LedgerDamaged && matches!(crate::root::socket::connect(root.path()), Ok(None)) =>
+                if e.kind == Kind::LedgerDamaged
+                    && matches!(wizefs_datadir::root::socket::connect(root.path()), Ok(None)) =>
             {
                 let _lock = RootLock::wait(&root, || true)?;
                 integrity_of_folder(&root.ledger(), &mut heard)?

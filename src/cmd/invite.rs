@@ -1,10 +1,10 @@
 //! `wizefs invite`.
 
 use super::Context;
-use crate::api::{InviteRequest, Invited};
-use crate::config::ListenArgs;
-use crate::error::Result;
 use axum::http::Method;
+use wizefs_api::error::Result;
+use wizefs_api::{InviteRequest, Invited};
+use wizefs_datadir::config::ListenArgs;
 use wizefs_ledger::Label;
 
 /// Invite another machine into the cluster.
@@ -41,7 +41,7 @@ pub struct Args {
 /// Print the line.
 ///
 /// # Errors
-/// As `Node::invite`.
+/// As `Cluster::invite`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let request = InviteRequest {
         at: args.at.clone(),

@@ -1,20 +1,21 @@
 //! `wizefs join`.
 
 use super::Context;
-use crate::api::{Buckets, JoinMain, JoinedNode, NodeList, ShardStatus, Stopping, V};
 use crate::client::Client;
-use crate::config;
-use crate::config::file::Setting;
-use crate::config::{Config, Listen, ListenArgs};
-use crate::error::{Error, Kind, Result};
-use crate::peer::{self, Invitation, Joined, Joining};
-use crate::root::{Root, RootLock, container};
 use crate::terminal::interrupt::{interrupted, runtime};
-use crate::terminal::{self, Measure, count};
+use crate::terminal::{self, Measure};
 use axum::http::Method;
 use std::net::SocketAddr;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::count;
+use wizefs_api::{Buckets, JoinMain, JoinedNode, NodeList, ShardStatus, Stopping, V};
+use wizefs_datadir::config::file::Setting;
+use wizefs_datadir::config::{self, Config, Listen, ListenArgs};
+use wizefs_datadir::root::{Root, RootLock, container};
+use wizefs_datadir::wallets::DEFAULT;
 use wizefs_ledger::Label;
 use wizefs_ledger::stake::StakeKey;
+use wizefs_peer::{Invitation, Joined, Joining};
 
 /// Join the cluster of the machine that invited this one.
 #[derive(Debug, clap::Args)]
@@ -113,14 +114,18 @@ fn join(context: &Context, args: &Args, config: &Config) -> Result<Joined> {
     root.create()?;
     context.warn_of_owner(config);
     let lock = RootLock::wait(&root, || true)?;
-    crate::migrations::migrate_files(&root, &lock)?;
+    wizefs_storage::migrations::migrate_files(&root, &lock)?;
     let listen = free_address(config.peer_listen, &args.invitation)?;
-    let name = given_name(args).or_else(|| args.again.then(|| peer::former_name(&root))?);
-    let joining =
-        Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: args.again, force: args.force };
+    let name = given_name(args).or_else(|| args.again.then(|| wizefs_peer::former_name(&root))?);
+    let joining = Joining {
+        name: name.unwrap_or_else(wizefs_storage::members::own_name),
+        listen,
+        again: args.again,
+        force: args.force,
+    };
     let bar = terminal::Progress::start(&context.out, "fetching the chain", Measure::Bytes, None);
     let heard = |bytes| bar.set(bytes, 0);
-    let work = peer::join(config, &args.invitation, &joining, &heard);
+    let work = wizefs_peer::join(config, &args.invitation, &joining, &heard);
     let runtime = runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
     let joined = runtime.block_on(async {
         tokio::select! {
@@ -148,9 +153,9 @@ fn end_running_node(config: &Config, args: &Args) -> Result<bool> {
         expect_admission(&client, config, args)?;
     }
     if !args.again {
-        peer::expect_no_store(&Root::new(&config.root))?;
+        wizefs_peer::expect_no_store(&Root::new(&config.root))?;
         let names: Vec<String> = buckets.buckets.iter().map(|bucket| bucket.origin.to_string()).collect();
-        peer::expect_no_buckets(&Root::new(&config.root), &names)?;
+        wizefs_peer::expect_no_buckets(&Root::new(&config.root), &names)?;
     }
     let _stopping: Stopping = client.call(Method::POST, "/v1/stop", None::<&()>)?;
     client.wait_for_end().map(|()| true)
@@ -161,7 +166,7 @@ fn expect_admission(client: &Client, config: &Config, args: &Args) -> Result<()>
     let root = Root::new(&config.root);
     // The attempt itself reports a damaged ledger or wallet.
     let Ok(list) = client.get::<NodeList>("/v1/nodes") else { return Ok(()) };
-    let Ok(wallet) = wizefs_ledger::Wallet::load(&root.wallets().join(crate::wallets::DEFAULT)) else { return Ok(()) };
+    let Ok(wallet) = wizefs_ledger::Wallet::load(&root.wallets().join(DEFAULT)) else { return Ok(()) };
 
     // After a rotation, only the ledger has the key by which the chain knows this wallet.
     let address = wallet.public().address().to_string();
@@ -169,23 +174,28 @@ fn expect_admission(client: &Client, config: &Config, args: &Args) -> Result<()>
     let (Listen::On(listen), true) = (config.peer_listen, is_first_key) else { return Ok(()) };
 
     let name = given_name(args).or_else(|| label(&list.nodes.iter().find(|node| node.own)?.name).ok());
-    let joining = Joining { name: name.unwrap_or_else(crate::node::own_name), listen, again: true, force: args.force };
+    let joining = Joining {
+        name: name.unwrap_or_else(wizefs_storage::members::own_name),
+        listen,
+        again: true,
+        force: args.force,
+    };
     let runtime = runtime().map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
-    runtime.block_on(peer::greet(&root, &args.invitation, &joining)).map(drop)
+    runtime.block_on(wizefs_peer::greet(&root, &args.invitation, &joining)).map(drop)
 }
 
 /// Choose where this machine listens for the others. Two nodes on one machine need different ports.
 fn free_address(configured: Listen, invitation: &Invitation) -> Result<SocketAddr> {
     let mut wanted = match configured {
         Listen::On(address) => address,
-        Listen::Off => peer::listen_for(Some(&invitation.address)),
+        Listen::Off => wizefs_peer::listen_for(Some(&invitation.address)),
     };
     if configured == Listen::Off && wanted.ip().is_loopback() {
         wanted.set_port(0);
     } else if configured == Listen::Off {
-        wanted.set_port(peer::DEFAULT_PORT);
+        wanted.set_port(wizefs_peer::DEFAULT_PORT);
     }
-    let free = peer::bind(wanted).and_then(|listener| listener.local_addr());
+    let free = wizefs_peer::bind(wanted).and_then(|listener| listener.local_addr());
     free.map(|free| SocketAddr::new(wanted.ip(), free.port())).map_err(|e| {
         let error = Error::io(Kind::PortTaken, format!("cannot listen for other nodes on {wanted}"), &e);
         error.hint("choose another address with --peer-listen ADDR:PORT")

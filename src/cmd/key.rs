@@ -1,11 +1,11 @@
 //! `wizefs key`.
 
 use super::Context;
-use crate::api::{NodePolicy, Status, V};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
-use crate::proof_check::fingerprint;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{NodePolicy, Status, V};
+use wizefs_evidence::proof_check::fingerprint;
 use wizefs_ledger::stake::StakeKey;
 
 /// Print the key that checks your proofs, and its fingerprint.

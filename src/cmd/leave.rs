@@ -2,10 +2,10 @@
 
 use super::Context;
 use super::confirm::{Effect, confirm};
-use crate::api::{Buckets, LeftNode, LeftShard, NodeList, Status};
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
 use axum::http::Method;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::url::segment;
+use wizefs_api::{Buckets, LeftNode, LeftShard, NodeList, Status};
 
 /// Remove this machine, or another one, from the cluster.
 #[derive(Debug, clap::Args)]
@@ -35,7 +35,7 @@ pub struct Args {
 /// Ask for confirmation on a terminal, then leave.
 ///
 /// # Errors
-/// As `Node::remove_node`.
+/// As `Cluster::remove_node`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.shard {
         return end_shard(context, args);

@@ -2,16 +2,17 @@
 
 use super::status::{bucket_table, last_findings};
 use super::{Context, complete, moment};
-use crate::api::{self, Actor, Buckets, Deletion, Entries, Entry, EntryState, PastEntries, PastEntry};
-use crate::client::{segment, segments};
-use crate::error::Result;
-use crate::name::{Target, escape, pasted};
-use crate::root::Root;
-use crate::terminal::{Table, Terminal, count, short, size};
-use crate::when::When;
+use crate::terminal::{Table, Terminal};
 use clap_complete::engine::ArgValueCompleter;
 use std::collections::HashMap;
 use std::ffi::OsString;
+use wizefs_api::error::Result;
+use wizefs_api::name::{Target, escape, pasted};
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::url::{segment, segments};
+use wizefs_api::when::When;
+use wizefs_api::{self as api, Actor, Buckets, Deletion, Entries, Entry, EntryState, PastEntries, PastEntry};
+use wizefs_datadir::root::Root;
 
 /// A terminal shows this many files of each group of deleted ones.
 const MOST_OF_A_GROUP: usize = 10;
@@ -53,7 +54,7 @@ impl Args {
 /// Print the buckets, or the files of one, as a table.
 ///
 /// # Errors
-/// As `Node::list`.
+/// As `Files::list`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let Some(target) = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()? else {
         if args.deleted {

@@ -1,16 +1,17 @@
 //! `wizefs log`.
 
 use super::{Context, complete};
-use crate::api::{Actor, LogLine, Status, TokenEventKind};
-use crate::client::route;
-use crate::error::{Kind, Result};
-use crate::name::Target;
-use crate::root::{Root, wait_for_user};
 use crate::terminal::interrupt::unless_interrupted;
-use crate::terminal::{Table, Terminal, count, short, size};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::name::Target;
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::url::route;
+use wizefs_api::{Actor, LogLine, Status, TokenEventKind};
+use wizefs_datadir::root::{Root, wait_for_user};
 
 /// Show who changed what and when, newest first.
 #[derive(Debug, clap::Args)]
@@ -34,7 +35,7 @@ pub struct Args {
 /// Print the lines as they arrive.
 ///
 /// # Errors
-/// As `Node::log`.
+/// As `Log::log`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let target = args.target.as_deref().map(|typed| super::real_path::target(context, typed)).transpose()?;
     let scope = match &target {

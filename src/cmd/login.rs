@@ -1,12 +1,13 @@
 //! `wizefs login`.
 
 use super::{Context, complete};
-use crate::api::V;
-use crate::config::autostart;
-use crate::error::Result;
 use serde_json::json;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
+use wizefs_api::V;
+use wizefs_api::error::Result;
+use wizefs_datadir::config::autostart;
+use wizefs_datadir::root::Root;
 
 /// The unit of the package, and the root that it serves.
 const SYSTEM_UNIT: &str = "/usr/lib/systemd/system/wizefs-node.service";
@@ -68,7 +69,7 @@ fn word(path: &Path) -> String {
 /// Say how the node of this root is started at boot, without a login.
 pub(super) fn advise_start_at_boot(context: &Context) -> Result<()> {
     let root = context.config()?.root;
-    if crate::root::container::has(&crate::root::Root::new(&root)) {
+    if wizefs_datadir::root::container::has(&Root::new(&root)) {
         return Ok(());
     }
     let how = if root == Path::new(SYSTEM_ROOT) && Path::new(SYSTEM_UNIT).exists() && autostart::has_systemd() {

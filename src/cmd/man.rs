@@ -1,14 +1,14 @@
 //! `wizefs man`: the manual pages, from the same definitions as the help.
 
 use super::Context;
-use crate::api::V;
 use crate::cli::{self, CommandLine};
-use crate::error::{EXIT_BY_SIGNAL, EXIT_CODES, Error, Kind, Result};
-use crate::terminal::count;
 use clap::{Command, CommandFactory};
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 use std::path::{Path, PathBuf};
+use wizefs_api::V;
+use wizefs_api::error::{EXIT_BY_SIGNAL, EXIT_CODES, Error, Kind, Result};
+use wizefs_api::quantity::count;
 
 /// Write the manual pages, one for each command.
 #[derive(Debug, clap::Args)]

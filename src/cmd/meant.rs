@@ -1,13 +1,13 @@
 //! Finds the command that was meant, if a path stands where a bucket is expected.
 
 use super::{Context, real_path};
-use crate::api::Match;
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, Target, pasted};
 use axum::http::Method;
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
+use wizefs_api::Match;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, Target, pasted};
+use wizefs_api::url::segment;
 
 /// What to suggest for a path below the top of a bucket.
 #[derive(Clone, Copy)]
@@ -47,7 +47,7 @@ pub(super) fn new_bucket(typed: &str) -> Result<BucketName> {
 
 /// A valid name that resembles that of a folder.
 fn name_for(folder: &Path) -> String {
-    let folded = crate::name::folded(&folder.file_name().unwrap_or_default().to_string_lossy());
+    let folded = wizefs_api::name::folded(&folder.file_name().unwrap_or_default().to_string_lossy());
     let words: Vec<&str> =
         folded.split(|c: char| !c.is_ascii_alphanumeric() && c != '.').filter(|word| !word.is_empty()).collect();
     BucketName::new(words.join("-").trim_start_matches(['.', '-'])).map_or_else(|_| "NAME".to_owned(), String::from)

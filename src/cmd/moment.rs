@@ -1,13 +1,14 @@
 //! What all commands with a WHEN do: ask the node for its moment, and say which one that is.
 
-use crate::api::{Moment, Working};
-use crate::client::{Client, ended_early, segment};
-use crate::clock::local;
-use crate::error::Result;
-use crate::name::BucketName;
+use crate::client::{Client, ended_early};
 use crate::terminal::{Measure, Progress, Terminal};
-use crate::when::When;
 use axum::http::Method;
+use wizefs_api::clock::local;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
+use wizefs_api::url::segment;
+use wizefs_api::when::When;
+use wizefs_api::{Moment, Working};
 use wizefs_fs::BucketPath;
 
 /// The help for WHEN.

@@ -5,19 +5,8 @@ mod system;
 
 use super::meant::{self, ForPart};
 use super::{Context, complete, moment};
-use crate::api::{BucketStatus, Buckets, Checked, Durability, MountRequest, MountState, Mounted, Passphrase, WantedBy};
-use crate::client::{Client, segment};
-use crate::config::{Config, ListenArgs, autostart};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::{key_file, our_mounts};
+use crate::client::Client;
 use crate::passphrase::PassArgs;
-use crate::root::{LOCK_PATIENCE, Root, container};
-use crate::server::background::{self, exit_code};
-use crate::server::{self, FirstMount};
-use crate::service::Unit;
-use crate::terminal::count;
-use crate::when::When;
 use axum::http::Method;
 use clap::ArgAction;
 use clap::builder::FalseyValueParser;
@@ -25,7 +14,22 @@ use clap_complete::engine::ArgValueCompleter;
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::PathBuf;
 use std::time::Instant;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
+use wizefs_api::when::When;
+use wizefs_api::{
+    self as api, BucketStatus, Buckets, Checked, Durability, MountRequest, MountState, Mounted, Passphrase, WantedBy,
+};
+use wizefs_datadir::config::{Config, ListenArgs, autostart};
+use wizefs_datadir::root::{LOCK_PATIENCE, Root, container};
+use wizefs_datadir::service::Unit;
 use wizefs_fs::BucketPath;
+use wizefs_server::FirstMount;
+use wizefs_server::background::{self, exit_code};
+use wizefs_storage::buckets::encryption::key_file;
+use wizefs_storage::catalog::mountpoint::our_mounts;
 
 /// Mount a bucket as an ordinary folder.
 #[derive(Debug, clap::Args)]
@@ -107,7 +111,7 @@ impl Args {
 /// Mount, and print where.
 ///
 /// # Errors
-/// As `Node::mount` and `server::run`; [`Kind::Background`] if the node dies without a message.
+/// As `Mounts::mount` and `server::run`; [`Kind::Background`] if the node dies without a message.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     let bucket = match args.at.is_some() || args.history.is_some() {
         true => super::real_path::bucket(context, &args.origin)?,
@@ -256,14 +260,14 @@ fn become_node(context: &Context, config: &Config, first: FirstMount) -> Result<
     context.warn_of_owner(config);
     let slow = |text: &str| context.out.note(text);
     let ready = background::start(&Root::new(&config.root), &slow, |reporter| {
-        exit_code(server::run(config, Some(first), &reporter))
+        exit_code(wizefs_server::run(config, Some(first), &reporter))
     });
     first_reply(context, ready.map_err(|e| quicker(e, since))?)
 }
 
 /// The reply of a node that has started with this mount. It comes through no client.
 fn first_reply(context: &Context, ready: serde_json::Value) -> Result<Mounted> {
-    context.out.hear(crate::api::warnings_in(ready.to_string().as_bytes()));
+    context.out.hear(api::warnings_in(ready.to_string().as_bytes()));
     serde_json::from_value(ready)
         .map_err(|e| Error::new(Kind::Internal, format!("the node's answer cannot be understood: {e}")))
 }

@@ -1,16 +1,16 @@
 //! `wizefs node`.
 
 use super::Context;
-use crate::api::{NotRecordingReason, Status, Trace, TraceRequest};
 use crate::client::Client;
-use crate::config::{Config, ListenArgs};
-use crate::error::{Error, Kind, Result};
-use crate::features::health::failed_start;
-use crate::root::{Root, RootLock};
-use crate::server::background::{self, Reporter, exit_code};
-use crate::service::Unit;
-use crate::{server, trace};
 use axum::http::Method;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{NotRecordingReason, Status, Trace, TraceRequest};
+use wizefs_datadir::config::{Config, ListenArgs};
+use wizefs_datadir::root::{Root, RootLock};
+use wizefs_datadir::service::Unit;
+use wizefs_monitoring::failed_start;
+use wizefs_server::background::{self, Reporter, exit_code};
+use wizefs_server::trace;
 
 /// Run the node without a mount, until it is stopped.
 #[derive(Debug, clap::Args)]
@@ -46,7 +46,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
         args.listen.agree(|| client.get("/v1/status"))?;
         return match &args.trace {
             Some(filter) => set_trace(context, &client, filter).map(|()| 0),
-            None => Err(server::already_running(&config)),
+            None => Err(wizefs_server::already_running(&config)),
         };
     }
     if args.fg {
@@ -62,7 +62,8 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
     context.warn_of_owner(&config);
     if !args.fg {
         let (root, slow) = (Root::new(&config.root), |text: &str| context.out.note(text));
-        let ready = background::start(&root, &slow, |reporter| exit_code(server::run(&config, None, &reporter)))?;
+        let ready =
+            background::start(&root, &slow, |reporter| exit_code(wizefs_server::run(&config, None, &reporter)))?;
         return print_result(context, ready).map(|()| 0);
     }
     let (out, for_printing) = (context.out, context.clone());
@@ -71,7 +72,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
             out.error(&e);
         }
     });
-    super::ended(context, server::run(&config, None, &reporter)?)
+    super::ended(context, wizefs_server::run(&config, None, &reporter)?)
 }
 
 /// A running node reports its settings itself.

@@ -1,13 +1,13 @@
 //! `wizefs nodes`.
 
 use super::{Context, stake};
-use crate::api::{
-    AddressReply, AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy, NodeRole, RoamingRequest,
-};
-use crate::client::segment;
-use crate::error::Result;
 use crate::terminal::Table;
 use axum::http::Method;
+use wizefs_api::error::Result;
+use wizefs_api::url::segment;
+use wizefs_api::{
+    AddressReply, AddressRequest, CopyList, CopyState, NodeLine, NodeList, NodePolicy, NodeRole, RoamingRequest,
+};
 
 /// List the machines of the cluster.
 #[derive(Debug, clap::Args)]

@@ -1,13 +1,14 @@
 //! `wizefs note`, and the option `-m` of the commands that make a change.
 
 use super::{Context, complete, standing};
-use crate::api::{Changed, NewNote};
-use crate::client::{Client, route};
-use crate::error::Result;
-use crate::name::Target;
+use crate::client::Client;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
+use wizefs_api::error::Result;
+use wizefs_api::name::Target;
+use wizefs_api::url::route;
+use wizefs_api::{Changed, NewNote};
 
 /// Add a signed note to a change.
 #[derive(Debug, clap::Args)]

@@ -5,21 +5,22 @@ mod prune;
 mod rescue;
 mod restore;
 
-pub(super) use rescue::resume as resume_rescue;
+pub(super) use rescue::for_page::resume as resume_rescue;
 
 use super::Context;
-use crate::api::{OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, Status, is_about};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::BucketName;
-use crate::offsite::credentials::Credentials;
-use crate::offsite::settings::{self, Address};
-use crate::root::{Root, trial};
-use crate::terminal::{Measure, Progress, Terminal, count, size};
-use crate::web::Certificates;
+use crate::terminal::{Measure, Progress, Terminal};
 use axum::http::Method;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::{count, size};
+use wizefs_api::{OffsiteChecked, OffsiteRemoved, OffsiteStatus, OffsiteStore, OffsiteWaiting, Status, is_about};
+use wizefs_datadir::root::{Root, trial};
+use wizefs_stores::credentials::Credentials;
+use wizefs_stores::settings::{self, Address};
+use wizefs_web::Certificates;
 
 /// Back up everything to a disk or S3, and restore from there.
 #[derive(Debug, clap::Args)]
@@ -356,7 +357,7 @@ fn check(context: &Context, read: bool) -> Result<()> {
 }
 
 fn remove(context: &Context, name: Option<&str>, force: bool) -> Result<()> {
-    let name = name.map(|name| format!("&name={}", crate::client::segment(name.as_bytes()))).unwrap_or_default();
+    let name = name.map(|name| format!("&name={}", wizefs_api::url::segment(name.as_bytes()))).unwrap_or_default();
     let (out, uri) = (&context.out, format!("/v1/offsite?force={force}{name}"));
     let progress = Progress::start(out, "fetching what only the store has", Measure::Bytes, None);
     let removed: OffsiteRemoved =

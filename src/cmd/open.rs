@@ -2,19 +2,20 @@
 
 use super::get::{self, Part};
 use super::{Context, chat, contact, sending};
-use crate::api::{self, Message, Messages};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::keys::Keys;
-use crate::features::mail::format::sealing::{self, Sealed};
-use crate::features::mail::format::{letter, now};
 use crate::passphrase::PassArgs;
-use crate::root::Root;
-use crate::terminal::{Terminal, size};
-use crate::text_file;
+use crate::terminal::Terminal;
 use std::fs::File;
 use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::size;
+use wizefs_api::{self as api, Message, Messages};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::text_file;
+use wizefs_mail::format::keys::Keys;
+use wizefs_mail::format::sealing::{self, Sealed};
+use wizefs_mail::format::{letter, now};
 
 /// The longest header of a file from age, in bytes: more than 100 post-quantum recipients.
 const HEADER_BYTES: u64 = 256 << 10;

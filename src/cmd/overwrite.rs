@@ -1,11 +1,11 @@
 //! Lets the node keep the local files that `--force` replaces, because they may be in an adopted folder.
 
-use crate::api::{KeepReply, KeepRequest, WirePath, path_of};
 use crate::client::Client;
-use crate::error::Result;
 use axum::http::Method;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::Result;
+use wizefs_api::{KeepReply, KeepRequest, WirePath, path_of};
 
 /// Even with the longest paths, this many fit into one request.
 const PATHS_AT_ONCE: usize = 100;

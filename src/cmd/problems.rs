@@ -1,11 +1,11 @@
 //! `wizefs problems`, and how other commands show that list.
 
 use super::Context;
-use crate::api::{Acknowledgement, ProblemList, Status};
-use crate::error::{Kind, Result};
-use crate::problem::{Problem, Severity};
 use crate::terminal::Terminal;
 use axum::http::Method;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::problem::{Problem, Severity};
+use wizefs_api::{Acknowledgement, ProblemList, Status};
 
 /// List what needs attention, or acknowledge a problem.
 #[derive(Debug, clap::Args)]

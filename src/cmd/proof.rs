@@ -1,19 +1,20 @@
 //! `wizefs proof`.
 
 use super::{Context, complete, moment};
-use crate::api::{Consistency, Proof, ProvenPast};
-use crate::atomic_file::Replacement;
-use crate::client::{Client, segment, segments};
-use crate::error::{Error, Kind, Result};
-use crate::name::Target;
-use crate::proof_check::OPENING;
+use crate::client::Client;
 use crate::terminal::Terminal;
-use crate::text_file;
-use crate::when::When;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::Target;
+use wizefs_api::url::{segment, segments};
+use wizefs_api::when::When;
+use wizefs_api::{Consistency, Proof, ProvenPast};
+use wizefs_datadir::atomic_file::Replacement;
+use wizefs_datadir::text_file;
+use wizefs_evidence::proof_check::OPENING;
 use wizefs_ledger::{ProofFile, StateProof, Transaction};
 
 /// Write a proof of what a file contains, and since when.
@@ -63,7 +64,6 @@ pub struct Args {
 /// The first lines of the files.
 const PROOF: &str = "c2sp.org/tlog-proof@v1\n";
 pub(super) const STATE_PROOF: &str = "wizefs.invalid/state-proof@v1\n";
-
 /// The bytes of a file that are read to find its first line, however it was saved.
 const START_BYTES: u64 = 4096;
 
@@ -83,7 +83,7 @@ pub(super) fn beside(proof: &Path, ending: &str) -> PathBuf {
 /// Create the proof and write it.
 ///
 /// # Errors
-/// As `Node::prove` and `Node::slice`; [`Kind::FileExists`] for a file that is not a proof.
+/// As `Log::prove` and `Log::slice`; [`Kind::FileExists`] for a file that is not a proof.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some(size) = args.since {
         let proof: Consistency =

@@ -1,21 +1,14 @@
 //! `wizefs publish`.
 
 use super::{Context, complete};
-use crate::api::{Proof, Published, Site, SiteChange, SiteChanged, Staying, Stored, V, unhex};
-use crate::client::{Client, segment};
-use crate::config::ListenArgs;
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::{BucketName, Target, escape, is_left_out, pasted};
-use crate::proof_check;
+use crate::client::Client;
 use crate::site::base::Base;
 use crate::site::fill::{Filling, Listing, change, known};
 use crate::site::source::{self, Content, LOOKS, SourceFile};
 use crate::site::sums::{self, Sums};
 use crate::site::surprises::Surprises;
 use crate::site::{KEY, PROOF, STATE, SUMS, is_added};
-use crate::spool::Spool;
-use crate::terminal::{Measure, Progress, count};
-use crate::warning::{self, Warning};
+use crate::terminal::{Measure, Progress};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use serde_json::json;
@@ -24,6 +17,15 @@ use std::ffi::OsString;
 use std::io::Cursor;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::{BucketName, Target, escape, is_left_out, pasted};
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{Proof, Published, Site, SiteChange, SiteChanged, Staying, Stored, V, unhex};
+use wizefs_datadir::config::ListenArgs;
+use wizefs_datadir::spool::Spool;
+use wizefs_evidence::proof_check;
 use wizefs_ledger::Policy;
 
 /// Serve a folder as a web site, and prove all its pages.
@@ -149,7 +151,7 @@ fn name_of(args: &Args, source: &Source) -> Result<BucketName> {
 /// Publish, and start the node if none is running.
 ///
 /// # Errors
-/// As `Node::change_site` and `Node::put`; [`Kind::FileMissing`] or [`Kind::NotAFile`] for SOURCE.
+/// As `Sites::change_site` and `Files::put`; [`Kind::FileMissing`] or [`Kind::NotAFile`] for SOURCE.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.stop {
         return stop(context, args);

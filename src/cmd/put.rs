@@ -1,17 +1,18 @@
 //! `wizefs put`.
 
 use super::{Context, complete, real_path, standing};
-use crate::api::Stored;
-use crate::client::{segment, segments};
-use crate::error::{Error, Kind, Result};
-use crate::name::{Target, bucket_path, pasted};
-use crate::terminal::{Measure, Progress, size, stdin};
+use crate::terminal::{Measure, Progress, stdin};
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
 use std::fs::Metadata;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::Stored;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{Target, bucket_path, pasted};
+use wizefs_api::quantity::size;
+use wizefs_api::url::{segment, segments};
 use wizefs_fs::BucketPath;
 
 /// Store a file.
@@ -48,7 +49,7 @@ impl Args {
 /// Upload and print the transaction id.
 ///
 /// # Errors
-/// [`Kind::FileMissing`] and the like for FILE; as `Node::put`.
+/// [`Kind::FileMissing`] and the like for FILE; as `Files::put`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     // Inside a mount, a mistyped bucket must not become the name of a new file.
     let target = if real_path::is_real(&args.target) {

@@ -2,13 +2,13 @@
 
 use super::Context;
 use super::meant::{self, ForPart};
-use crate::api::Buckets;
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, Target, bucket_path, escape};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
+use wizefs_api::Buckets;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, Target, bucket_path, escape};
 
 /// What `statfs` says about a FUSE mount.
 const FUSE_MAGIC: rustix::fs::FsWord = 0x6573_5546;

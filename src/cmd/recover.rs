@@ -2,9 +2,9 @@
 
 use super::Context;
 use super::confirm::{Effect, confirm};
-use crate::api::{NodeList, Recovered, StakeReply, Status};
-use crate::error::Result;
 use axum::http::Method;
+use wizefs_api::error::Result;
+use wizefs_api::{NodeList, Recovered, StakeReply, Status};
 
 /// Continue alone after most machines are permanently lost.
 #[derive(Debug, clap::Args)]
@@ -32,7 +32,7 @@ pub struct Args {
 /// Ask for confirmation on a terminal, then continue alone.
 ///
 /// # Errors
-/// As `Node::recover`.
+/// As `Cluster::recover`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if args.vote {
         return vote_again(context, args);

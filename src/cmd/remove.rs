@@ -1,15 +1,15 @@
 //! `wizefs remove`.
 
 use super::{Context, complete, real_path, standing};
-use crate::api::{Changed, Entries, Entry, V};
-use crate::client::{segment, segments};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path, escape};
-use crate::terminal::size;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path, escape};
+use wizefs_api::quantity::size;
+use wizefs_api::url::{segment, segments};
+use wizefs_api::{self as api, Changed, Entries, Entry, V};
 use wizefs_fs::BucketPath;
 
 /// Remove a file.
@@ -37,7 +37,7 @@ pub struct Args {
 /// Remove and print the transaction id.
 ///
 /// # Errors
-/// As `Node::remove`.
+/// As `Files::remove`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let (bucket, path) = operands(context, args)?;
     if path.is_root() {
@@ -75,7 +75,7 @@ fn foretell(context: &Context, bucket: &BucketName, path: &BucketPath) -> Result
     let uri = format!("/v1/buckets/{}/entries/{}", segment(bucket.as_str().as_bytes()), segments(path.as_bytes()));
     let found: Entries = context.with_node(|client| client.get(&uri))?;
     // For a folder, the reply lists its contents.
-    let wanted = crate::api::WirePath::from(path);
+    let wanted = api::WirePath::from(path);
     let entry: Option<Entry> = found.entries.into_iter().find(|entry| entry.path == wanted);
     let Some(entry) = entry else {
         return Err(Error::new(Kind::NotAFile, format!("{bucket}/{path} is a folder")));

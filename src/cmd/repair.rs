@@ -1,15 +1,15 @@
 //! `wizefs repair`.
 
 use super::{Context, complete};
-use crate::api::Repaired;
-use crate::client::route;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, Target};
-use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::path::PathBuf;
+use wizefs_api::Repaired;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, Target};
+use wizefs_api::quantity::count;
+use wizefs_api::url::route;
 
 /// Replace damaged files with the recorded content.
 #[derive(Debug, clap::Args)]

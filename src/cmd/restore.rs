@@ -8,18 +8,21 @@ pub(super) use download::{CheckedFolder, Needs};
 
 use super::confirm::{Effect, confirm};
 use super::{Context, complete, moment};
-use crate::api::{RestoreLine, Restored, Skipped, Warns, undo_command};
-use crate::client::{Client, ended_early, route};
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::Target;
-use crate::terminal::{Measure, Progress, Terminal, count};
-use crate::when::When;
+use crate::client::{Client, ended_early};
+use crate::terminal::{Measure, Progress, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
+use wizefs_api::Warns;
+use wizefs_api::error::{Error, Kind, MOST_NAMED, Result, listed};
+use wizefs_api::name::Target;
+use wizefs_api::quantity::count;
+use wizefs_api::url::route;
+use wizefs_api::when::When;
+use wizefs_api::{self as api, RestoreLine, Restored, Skipped, undo_command};
 
 /// After this time of work, the user is told how to undo it, because the command may be killed.
 const LONG: Duration = Duration::from_secs(2);
@@ -252,7 +255,7 @@ fn intention(args: &Args, planned: &Restored) -> String {
         return format!("{}, each as it was last", parts.join(" and "));
     }
     if let Some(mark) = args.undo {
-        return format!("{}, as before the restore {}", parts.join(" and "), crate::api::Beginning::of(mark));
+        return format!("{}, as before the restore {}", parts.join(" and "), api::Beginning::of(mark));
     }
     format!("{}, as {}", parts.join(" and "), moment::describe(&planned.moment))
 }
@@ -310,7 +313,7 @@ fn expect_none_skipped(out: &Terminal, result: &Restored) -> Result<()> {
     let named = |it: &Skipped| format!("{}/{}: {}", result.bucket, it.path.text(), it.problem);
     let problems: Vec<_> = result.skipped.iter().map(named).collect();
     // The error names the first ones.
-    problems.iter().skip(crate::error::MOST_NAMED).filter(|_| !out.json).for_each(|problem| out.alert(problem));
+    problems.iter().skip(MOST_NAMED).filter(|_| !out.json).for_each(|problem| out.alert(problem));
     let message = format!("{} skipped: {}", count(problems.len() as u64, "path"), listed(&problems));
     Err(Error { hint: result.undo_hint(), ..Error::new(kind, message) })
 }

@@ -1,13 +1,13 @@
 //! `wizefs search`.
 
-use super::Context;
-use super::complete;
-use crate::api::{Match, Matches, V};
-use crate::client::segment;
-use crate::error::{Kind, Result};
-use crate::terminal::{Table, Terminal, short, size};
+use super::{Context, complete};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::quantity::{short, size};
+use wizefs_api::url::segment;
+use wizefs_api::{Match, Matches, V};
 
 /// Find files by name, content hash or transaction.
 #[derive(Debug, clap::Args)]
@@ -36,7 +36,7 @@ pub struct Args {
 /// Search and print a table. Finding nothing is not a failure.
 ///
 /// # Errors
-/// As `Node::search`.
+/// As `Log::search`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let bucket = args.origin.as_deref().map(|typed| super::real_path::bucket(context, typed)).transpose()?;
     let bucket = bucket.map_or_else(String::new, |name| format!("&bucket={}", segment(name.as_str().as_bytes())));

@@ -2,17 +2,17 @@
 
 use super::wallet::known;
 use super::{Context, complete, shards, standing};
-use crate::api::{NodeList, Sent, Status, TransferBytes, TransferRequest};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
 use crate::passphrase::PassArgs;
-use crate::root::Root;
-use crate::terminal::count;
-use crate::wallets;
 use axum::http::Method;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::count;
+use wizefs_api::{NodeList, Sent, Status, TransferBytes, TransferRequest};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::wallets;
 use wizefs_ledger::{AddressHash, Envelope, Transaction, Wallet};
 
 /// Send coins.
@@ -64,7 +64,7 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         if from.address == to.to_string() {
             return Err(Error::new(Kind::Usage, "sender and receiver are the same address"));
         }
-        let wallet = wallets::find(&root, &from.name)?.open(&args.pass)?;
+        let wallet = wallets::find(&root, &from.name)?.open(|what| args.pass.read(what))?;
         let request = TransferRequest { from: wallet.public().to_string(), to: to.to_string(), amount: args.amount };
         let route = if args.main { "/v1/main/transfers" } else { "/v1/transfers" };
         let pay = || {

@@ -1,17 +1,19 @@
 //! Sends messages for `wizefs share` and `wizefs chat`, and says what became of them.
 
 use super::get;
-use crate::api::{Changed, Contacts, Delivery, FileAt, Message, Messages, NewMessage, Stopping};
-use crate::client::{Client, segment, segments};
-use crate::error::{Error, Kind, Result, listed};
-use crate::features::mail::PASSPHRASE;
-use crate::features::mail::format::sealing;
-use crate::name::{Target, pasted};
-use crate::terminal::{Terminal, count, short};
+use crate::client::Client;
+use crate::terminal::Terminal;
 use axum::http::Method;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::{Target, pasted};
+use wizefs_api::quantity::{count, short};
+use wizefs_api::url::{segment, segments};
+use wizefs_api::{Changed, Contacts, Delivery, FileAt, Message, Messages, NewMessage, Stopping};
+use wizefs_mail::PASSPHRASE;
+use wizefs_mail::format::sealing;
 
 /// Among how many of the newest messages one is looked for that was just sent.
 const RECENT: usize = 20;

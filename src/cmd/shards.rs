@@ -1,13 +1,14 @@
 //! `wizefs shards`, and what other commands print about a shard.
 
 use super::{Context, complete};
-use crate::api::{NodePolicy, ShardLine, ShardList, ShardStatus, ShowBuckets};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::terminal::{Table, Terminal, count};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::count;
+use wizefs_api::{NodePolicy, ShardLine, ShardList, ShardStatus, ShowBuckets};
 
 /// List the histories that one main chain vouches for.
 #[derive(Debug, clap::Args)]

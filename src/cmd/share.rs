@@ -2,17 +2,18 @@
 
 use super::sending::{self, conversation_uri, exchange, state, subject, who};
 use super::{Context, complete, get, proof};
-use crate::api::{Contacts, Delivery, FileAt, Messages, NewMessage, Passphrase};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::PASSPHRASE;
-use crate::features::mail::format::sealing;
 use crate::passphrase::PassArgs;
-use crate::terminal::{Table, Terminal, short};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::short;
+use wizefs_api::{Contacts, Delivery, FileAt, Messages, NewMessage, Passphrase};
+use wizefs_mail::PASSPHRASE;
+use wizefs_mail::format::sealing;
 
 /// Share files with contacts, end-to-end encrypted.
 #[derive(Debug, clap::Args)]
@@ -58,7 +59,7 @@ pub struct Args {
 /// Share, end a share, or list the shares.
 ///
 /// # Errors
-/// As `Node::send_message` and `Node::end_share`; [`Kind::FileExists`] for the output.
+/// As `Mail::send_message` and `Mail::end_share`; [`Kind::FileExists`] for the output.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     match (&args.target, &args.end) {
         (Some(target), _) => share(context, args, target),

@@ -2,10 +2,11 @@
 
 use super::Context;
 use super::confirm::{Effect, confirm};
-use crate::api::{NewStake, RequestList, StakeReply};
-use crate::error::Result;
-use crate::terminal::{Table, Terminal, count, size};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::{count, size};
+use wizefs_api::{NewStake, RequestList, StakeReply};
 use wizefs_ledger::stake::MIN_VOTERS;
 
 /// Lock coins for a vote, give that vote up, or show the stake of all machines.

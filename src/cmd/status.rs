@@ -1,13 +1,15 @@
 //! `wizefs status`.
 
 use super::{Context, agree, offsite, problems, shards, stake};
-use crate::api::{
-    BucketStatus, MountState, NodeLine, NodeRole, NotRecording, RequestList, Safety, SafetyState, Status, Witness,
+use crate::terminal::{Table, Terminal};
+use wizefs_admin::health::differing_files;
+use wizefs_api::error::{Result, listed};
+use wizefs_api::problem::Problem;
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::{
+    self as api, BucketStatus, MountState, NodeLine, NodeRole, NotRecording, RequestList, Safety, SafetyState, Status,
+    Witness,
 };
-use crate::error::{Result, listed};
-use crate::node::health::differing_files;
-use crate::problem::Problem;
-use crate::terminal::{Table, Terminal, count, short, size};
 
 /// Show the node, the ledger and the buckets.
 #[derive(Debug, clap::Args)]
@@ -20,7 +22,7 @@ pub struct Args {}
 /// Ask and print.
 ///
 /// # Errors
-/// As `Node::status`.
+/// As `Inspector::status`.
 pub(crate) fn run(context: &Context, _args: &Args) -> Result<()> {
     let (reply, safety) = context.with_node(|client| {
         let reply: Status = client.get("/v1/status")?;
@@ -132,10 +134,7 @@ fn show(out: &Terminal, status: &Status, is_staked: bool) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn show_snapshots<'a>(
-    out: &Terminal,
-    snapshots: impl Iterator<Item = &'a crate::api::Snapshot>,
-) -> Result<()> {
+pub(super) fn show_snapshots<'a>(out: &Terminal, snapshots: impl Iterator<Item = &'a api::Snapshot>) -> Result<()> {
     for snapshot in snapshots {
         out.line(&format!("snapshot {} of {}   {}", snapshot.short(), snapshot.bucket, out.time(&snapshot.time)))?;
         snapshot.flaw().inspect(|flaw| out.warn(flaw));

@@ -2,11 +2,12 @@
 
 use super::Context;
 use crate::client::Client;
-use crate::config::Config;
-use crate::error::{Error, Kind, Result};
-use crate::root::{Root, RootLock, container};
 use axum::http::Method;
 use serde_json::{Value, json};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::config::Config;
+use wizefs_datadir::root::{Root, RootLock, container};
 
 /// Stop the running node, and unmount its buckets.
 #[derive(Debug, clap::Args)]
@@ -34,7 +35,7 @@ pub(crate) fn run(context: &Context, _args: &Args) -> Result<()> {
         return Err(error.hint("remove the cause, and then run wizefs sync"));
     }
     if context.out.json {
-        return context.out.document(&json!({"v": crate::api::V, "stopped": true}));
+        return context.out.document(&json!({"v": api::V, "stopped": true}));
     }
     context.out.done("the node has stopped");
     if container::has(&Root::new(&config.root)) {

@@ -1,13 +1,13 @@
 //! `wizefs sync`.
 
 use super::{Context, complete};
-use crate::api::{OffsiteStatus, ShardStatus, Synced};
-use crate::client::segment;
-use crate::error::Result;
-use crate::terminal::count;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use jiff::Timestamp;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
+use wizefs_api::{OffsiteStatus, ShardStatus, Synced};
 
 /// Wait until all changes so far are recorded.
 #[derive(Debug, clap::Args)]
@@ -53,7 +53,7 @@ struct Printed<'r> {
 /// Sync, and print the files that are still being written.
 ///
 /// # Errors
-/// As `Node::sync`.
+/// As `Files::sync`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     let began = Timestamp::now();
     let bucket = args.origin.as_deref().map(|typed| super::real_path::bucket(context, typed)).transpose()?;

@@ -4,16 +4,18 @@ mod find;
 
 use super::confirm::{Effect, confirm};
 use super::{Context, complete, standing};
-use crate::api::{self, MintRequest, Token, TokenChanged, TokenRequest, TokenUser, Tokens};
-use crate::client::{Client, segment};
-use crate::error::{Error, Kind, Result};
-use crate::name::{escape, pasted};
+use crate::client::Client;
 use crate::passphrase::PassArgs;
-use crate::terminal::{Table, Terminal, short, size};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{escape, pasted};
+use wizefs_api::quantity::{short, size};
+use wizefs_api::url::segment;
+use wizefs_api::{self as api, MintRequest, Token, TokenChanged, TokenRequest, TokenUser, Tokens};
 use wizefs_ledger::{MAX_SEATS, MAX_TITLE};
 
 /// Manage ownership tokens: who owns a file, and who may use it.

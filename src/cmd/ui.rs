@@ -1,14 +1,7 @@
 //! `wizefs ui`.
 
 use super::Context;
-use crate::api::{Status, Staying, Ticket, V};
 use crate::client::Client;
-use crate::config::{Config, ListenArgs};
-use crate::error::{Error, Kind, Result};
-use crate::features::ui::assets;
-use crate::root::Root;
-use crate::server;
-use crate::server::background::{self, exit_code};
 use axum::http::Method;
 use serde_json::json;
 use std::fs::OpenOptions;
@@ -17,6 +10,12 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{Status, Staying, Ticket, V};
+use wizefs_datadir::config::{Config, ListenArgs};
+use wizefs_datadir::root::Root;
+use wizefs_server::background::{self, exit_code};
+use wizefs_server::ui::assets;
 
 /// Open the interface in the browser.
 #[derive(Debug, clap::Args)]
@@ -109,7 +108,9 @@ fn show_rescue(context: &Context, args: &Args, url: &str) -> Result<()> {
 fn start(context: &Context, config: &Config) -> Result<Client> {
     context.warn_of_owner(config);
     let slow = |text: &str| context.out.note(text);
-    background::start(&Root::new(&config.root), &slow, |reporter| exit_code(server::run(config, None, &reporter)))?;
+    background::start(&Root::new(&config.root), &slow, |reporter| {
+        exit_code(wizefs_server::run(config, None, &reporter))
+    })?;
     Client::running(config)?.ok_or_else(|| Error::new(Kind::Unreachable, "the node has ended again"))
 }
 

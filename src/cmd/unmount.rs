@@ -2,14 +2,16 @@
 
 use super::meant::{self, ForPart};
 use super::{Context, complete};
-use crate::api::{PastMount, PastMountList, Settings, Unmounted};
-use crate::client::{Client, segment};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::MountNotes;
-use crate::root::{Root, RootLock};
+use crate::client::Client;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::url::segment;
+use wizefs_api::when::BLOCK_PREFIX;
+use wizefs_api::{PastMount, PastMountList, Settings, Unmounted};
+use wizefs_datadir::root::{Root, RootLock};
+use wizefs_storage::mounts::notes::MountNotes;
 
 /// Unmount a bucket, and wait until everything is recorded.
 #[derive(Debug, clap::Args)]
@@ -40,7 +42,7 @@ pub struct Args {
 /// Unmount. If that was the last mount of the node, wait until the node has stopped.
 ///
 /// # Errors
-/// As `Node::unmount`.
+/// As `Mounts::unmount`.
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
     if let Some((name, block)) = args.origin.split_once('@') {
         return unmount_past(context, args, &BucketName::new(name)?, block);
@@ -101,7 +103,7 @@ fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result
     let Some(client) = Client::running(&config)?.map(Client::for_any_version) else {
         let root = Root::new(&config.root);
         if let Some(lock) = RootLock::take(&root)? {
-            crate::migrations::migrate_files(&root, &lock)?;
+            wizefs_storage::migrations::migrate_files(&root, &lock)?;
             MountNotes::open(&root).forget(name);
         }
         return Ok(());
@@ -115,7 +117,7 @@ fn unmount_for_unit(context: &Context, args: &Args, name: &BucketName) -> Result
 
 /// Unmount `ORIGIN@BLOCK` or `ORIGIN@history`.
 fn unmount_past(context: &Context, args: &Args, bucket: &BucketName, block: &str) -> Result<()> {
-    let uri = match block.trim_start_matches(crate::when::BLOCK_PREFIX).parse::<u64>() {
+    let uri = match block.trim_start_matches(BLOCK_PREFIX).parse::<u64>() {
         Ok(block) => format!("/v1/buckets/{bucket}/mounts/{block}?lazy={}", args.lazy),
         Err(_) if block == "history" => {
             format!("/v1/buckets/{bucket}/history?lazy={}&not_at_start={}", args.lazy, args.not_at_start)

@@ -1,13 +1,13 @@
 //! `wizefs user`.
 
 use super::Context;
-use crate::api::{Permissions, ProblemList, RecordWho, UserRole, UserToken, Users};
-use crate::client::segment;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::problem::Code;
 use crate::terminal::{Table, Terminal};
 use axum::http::Method;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::problem::Code;
+use wizefs_api::url::segment;
+use wizefs_api::{Permissions, ProblemList, RecordWho, UserRole, UserToken, Users};
 
 /// What to do if a root does not record names.
 pub(super) const NOT_RECORDED: &str = "this root does not record who makes a change; to begin: wizefs user record on";

@@ -4,19 +4,21 @@ mod anchor;
 mod offline;
 mod package;
 mod times;
-pub(super) mod versions;
+mod versions;
 
 use super::{Context, complete};
-use crate::api::{Buckets, VerifyLine, VerifyPath, VerifySummary};
-use crate::client::{Client, route};
-use crate::error::{Error, Kind, Result};
-use crate::name::{Target, escape, pasted};
+use crate::client::Client;
 use crate::passphrase::PassArgs;
-use crate::terminal::{Measure, Progress, Terminal, count, short, size};
+use crate::terminal::{Measure, Progress, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{Target, escape, pasted};
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::url::route;
+use wizefs_api::{self as api, Buckets, VerifyLine, VerifyPath, VerifySummary};
 
 /// Compare files with the ledger.
 #[derive(Debug, clap::Args)]
@@ -102,8 +104,8 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<u8> {
 }
 
 fn schedule(context: &Context, days: u32) -> Result<()> {
-    let change = crate::api::SettingsChange { mount: None, verify_every: Some(days), login: None };
-    let settings: crate::api::Settings =
+    let change = api::SettingsChange { mount: None, verify_every: Some(days), login: None };
+    let settings: api::Settings =
         context.with_node(|client| client.call(Method::PATCH, "/v1/settings", Some(&change)))?;
 
     match days {

@@ -1,14 +1,15 @@
 //! `wizefs versions`.
 
 use super::{Context, complete};
-use crate::api::VersionLine;
-use crate::client::segments;
-use crate::error::Result;
-use crate::name::{Target, pasted};
-use crate::terminal::{Table, Terminal, short, size};
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
+use wizefs_api::VersionLine;
+use wizefs_api::error::Result;
+use wizefs_api::name::{Target, pasted};
+use wizefs_api::quantity::{short, size};
+use wizefs_api::url::segments;
 
 /// List the versions of a file, even a renamed or deleted one.
 #[derive(Debug, clap::Args)]

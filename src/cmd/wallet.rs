@@ -1,19 +1,20 @@
 //! `wizefs wallet`.
 
 use super::{Context, complete, standing};
-use crate::api::{self, Wallet as Line, Wallets};
-use crate::client::{Client, segment};
-use crate::error::{Error, Kind, Result};
-use crate::passphrase::{PassArgs, Secret};
-use crate::root::Root;
+use crate::client::Client;
+use crate::passphrase::PassArgs;
 use crate::terminal::{Table, stdin};
-use crate::text_file;
-use crate::wallets;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::url::segment;
+use wizefs_api::{self as api, Wallet as Line, Wallets};
+use wizefs_datadir::passphrase::Secret;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::{text_file, wallets};
 use wizefs_ledger::{AddressHash, Wallet, WalletFile};
 use zeroize::Zeroizing;
 
@@ -278,7 +279,7 @@ fn export(context: &Context, name: &str, output: Option<&PathBuf>, reveal: bool,
         }
     }
     if reveal {
-        let wallet = kept.open(pass)?;
+        let wallet = kept.open(|what| pass.read(what))?;
         let secret = Zeroizing::new(api::hex(&wallet.secret()));
         if context.out.json {
             let address = wallet.address().to_string();

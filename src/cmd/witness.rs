@@ -4,12 +4,12 @@ mod others;
 
 use super::Context;
 use super::proof::replace;
-use crate::api::{self, Consistency};
 use crate::client::Client;
-use crate::error::{Error, Kind, Result};
-use crate::text_file;
 use axum::http::Method;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, Consistency};
+use wizefs_datadir::text_file;
 use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy, Trust, Vkey};
 
 /// Get trusted timestamps for the ledger, or save a checkpoint.

@@ -1,16 +1,17 @@
 //! Targets for what an auditor checks. A changed input must not prove anything else than its seed.
 
 use super::{Target, read};
-use crate::package::{self, Outcome, Source};
-use crate::proof_check::{self, Claim, Page, Trusted};
-use crate::text_file;
-use crate::time_stamp::Roots;
-use crate::web::Certificates;
 use std::fs::{self, File};
 use std::io::{Cursor, Write};
 use std::ops::ControlFlow;
 use std::path::Path;
+use wizefs_datadir::text_file;
+use wizefs_evidence::package;
+use wizefs_evidence::package::{Outcome, Source};
+use wizefs_evidence::proof_check::{self, Claim, Page, Trusted};
+use wizefs_evidence::time_stamp::Roots;
 use wizefs_ledger::{Policy, TxId};
+use wizefs_web::Certificates;
 use wizefs_zip::reader::strict;
 use zip::CompressionMethod;
 use zip::write::SimpleFileOptions;

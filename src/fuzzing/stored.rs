@@ -1,10 +1,6 @@
 //! Targets for the binary formats that come from a disk, a store or another machine.
 
 use super::{Target, read};
-use crate::offsite::Slot;
-use crate::offsite::format::{self, Changes, Step};
-use crate::offsite::recovery::Recovery;
-use crate::offsite::waiting::Waiting;
 use std::collections::HashSet;
 use std::path::Path;
 use wizefs_cluster::stake::Packet;
@@ -13,6 +9,10 @@ use wizefs_fs::intent::{Intent, Intents, Record};
 use wizefs_fs::manifest::{Manifest, Part};
 use wizefs_fs::packs::Import;
 use wizefs_fs::recover::Session;
+use wizefs_stores::Slot;
+use wizefs_stores::format::{self, Changes, Step};
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::waiting::Waiting;
 
 /// Steps and parts of a base. An input is not compressed, because few mutations would get past zstd.
 pub(super) fn store(samples: &Path) -> Target {

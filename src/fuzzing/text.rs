@@ -1,21 +1,21 @@
 //! Targets for the texts that people type or save, and that servers send.
 
 use super::{Target, read};
-use crate::node::mounts::fstab;
-use crate::node::snapshots::Record;
-use crate::offsite::credentials::Credentials;
-use crate::offsite::recovery::Recovery;
-use crate::offsite::s3::transfer::Reply;
-use crate::offsite::s3::{listing, refusal};
-use crate::offsite::settings::Address;
-use crate::package::exceptions::Exceptions;
-use crate::when::When;
-use crate::who::Users;
 use reqwest::StatusCode;
 use reqwest::header::HeaderMap;
 use std::path::Path;
+use wizefs_api::when::When;
+use wizefs_datadir::users::Users;
+use wizefs_evidence::package::exceptions::Exceptions;
 use wizefs_fs::fuse::{mount_holding, parse_mount_table};
 use wizefs_ledger::Policy;
+use wizefs_storage::mounts::fstab;
+use wizefs_storage::snapshots::Record;
+use wizefs_stores::credentials::Credentials;
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::s3::transfer::Reply;
+use wizefs_stores::s3::{listing, refusal};
+use wizefs_stores::settings::Address;
 
 fn bytes_of(texts: &[&str]) -> Vec<Vec<u8>> {
     texts.iter().map(|text| text.as_bytes().to_vec()).collect()

@@ -1,7 +1,7 @@
 //! Links of a site to its own public address. Generators write them, and in a copy they lead away from it.
 
 use super::links::{self, Link, Purpose};
-use crate::error::{Error, Kind, Result};
+use wizefs_api::error::{Error, Kind, Result};
 
 /// The public address of a site, without the scheme: `//example.org/` or `//example.org/blog/`.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,10 +1,6 @@
 //! Fetches the files of a site over HTTP or HTTPS, from the one host that the user named.
 
-use crate::api::url::segments;
-use crate::error::{Error, Kind, Result};
-use crate::features::sites::{NO_SITE, WHY};
 use crate::terminal::interrupt::interrupted;
-use crate::web::{WebClient, cause, is_upgrade, location, pause_after, web_url};
 use flate2::write::MultiGzDecoder;
 use reqwest::header::{self, HeaderValue};
 use reqwest::{Response, StatusCode};
@@ -12,6 +8,10 @@ use std::io::Write;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use url::Url;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::url::segments;
+use wizefs_server::rest::site_pages::{NO_SITE, WHY};
+use wizefs_web::{WebClient, cause, is_upgrade, location, pause_after, web_url};
 
 /// How long connecting may take, waiting for the head of a reply, and a pause in its body.
 const TIMEOUT: Duration = Duration::from_secs(30);

@@ -1,17 +1,18 @@
 //! The bucket of a site while it is filled: what is in it, and how it becomes what it should be.
 
 use super::sums::folders_above;
-use crate::api::{Changed, Entries, EntryState, Site, SiteChange, SiteChanged, Sites, Stored, Synced};
-use crate::client::{Client, segment, segments};
-use crate::error::{Error, Kind, Result};
-use crate::features::sites::is_public;
-use crate::name::BucketName;
+use crate::client::Client;
 use axum::http::Method;
 use rustix::fs::{FlockOperation, flock};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::url::{segment, segments};
+use wizefs_api::{Changed, Entries, EntryState, Site, SiteChange, SiteChanged, Sites, Stored, Synced};
+use wizefs_sites::is_public;
 
 /// What is in a bucket or a folder of it.
 #[derive(Debug, Default)]
@@ -28,7 +29,7 @@ impl Listing {
     /// Everything below a path of a bucket. The paths begin at the root of the bucket.
     ///
     /// # Errors
-    /// As `Node::list`.
+    /// As `Files::list`.
     pub(crate) fn read(client: &Client, name: &BucketName, below: &[u8]) -> Result<Listing> {
         let (mut found, mut left) = (Listing::default(), vec![below.to_vec()]);
         while let Some(folder) = left.pop() {
@@ -64,7 +65,7 @@ pub(crate) fn known(client: &Client, name: &BucketName) -> Result<Option<Site>> 
 /// Change what the node notes about a site.
 ///
 /// # Errors
-/// As `Node::change_site`.
+/// As `Sites::change_site`.
 pub(crate) fn change(client: &Client, name: &BucketName, change: &SiteChange) -> Result<Site> {
     let uri = format!("/v1/buckets/{}/site", segment(name.as_str().as_bytes()));
     Ok(client.call::<SiteChanged>(Method::PUT, &uri, Some(change))?.site)
@@ -88,7 +89,7 @@ impl<'a> Filling<'a> {
     /// Begin to fill the bucket, which is created if it is missing.
     ///
     /// # Errors
-    /// As `Node::change_site`; [`Kind::Busy`] if another command fills it.
+    /// As `Sites::change_site`; [`Kind::Busy`] if another command fills it.
     pub(crate) fn begin(client: &'a Client, root: &Path, name: &BucketName, from: Option<&str>) -> Result<Filling<'a>> {
         change(client, name, &SiteChange { fill: true, from: from.map(str::to_owned), ..SiteChange::default() })?;
         let folder = root.join("buckets").join(name.as_str());
@@ -111,7 +112,7 @@ impl<'a> Filling<'a> {
     /// Store a file. The change is final after [`Filling::sync`].
     ///
     /// # Errors
-    /// As `Node::put`.
+    /// As `Files::put`.
     pub(crate) fn store(&mut self, path: &[u8], content: impl Read + Send + 'static) -> Result<Stored> {
         self.make_way(path)?;
         let uri = format!("{}/files/{}?pending=true&mode=420", self.uri, segments(path));
@@ -138,7 +139,7 @@ impl<'a> Filling<'a> {
     /// Remove all other files, and the folders that are then empty.
     ///
     /// # Errors
-    /// As `Node::remove`.
+    /// As `Files::remove`.
     pub(crate) fn keep_only(&mut self, keep: &dyn Fn(&[u8]) -> bool) -> Result<()> {
         let gone: Vec<Vec<u8>> = self.there.files.keys().filter(|path| !keep(path)).cloned().collect();
         for path in &gone {
@@ -173,7 +174,7 @@ impl<'a> Filling<'a> {
     /// Make everything final that was stored and removed.
     ///
     /// # Errors
-    /// As `Node::sync`.
+    /// As `Files::sync`.
     pub(crate) fn sync(&self) -> Result<()> {
         self.client.call::<Synced>(Method::POST, &format!("{}/sync", self.uri), None::<&()>).map(drop)
     }

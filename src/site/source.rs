@@ -4,12 +4,7 @@ use super::base::Base;
 use super::fill::Listing;
 use super::sums::MOST_FILES;
 use super::{is_added, is_page};
-use crate::api;
-use crate::client::{Client, segment, segments};
-use crate::error::{Error, Kind, Result, listed};
-use crate::features::sites::is_public;
-use crate::name::{BucketName, escape, is_left_out, pasted};
-use crate::spool::Spool;
+use crate::client::Client;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -18,6 +13,12 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::{BucketName, escape, is_left_out, pasted};
+use wizefs_api::url::{segment, segments};
+use wizefs_datadir::spool::Spool;
+use wizefs_sites::is_public;
 
 /// Larger files are read twice instead of being kept in memory.
 const SMALL: u64 = 4 << 20;
@@ -84,7 +85,7 @@ pub(crate) fn check_public(files: &[SourceFile]) -> Result<()> {
 /// `left_out` gets the paths that a site does not have.
 ///
 /// # Errors
-/// As `Node::list`.
+/// As `Files::list`.
 pub(crate) fn of_bucket(
     client: &Client,
     name: &BucketName,

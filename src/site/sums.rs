@@ -1,9 +1,9 @@
 //! `SHA256SUMS`: the hashes of all files of a site, so that `sha256sum -c` checks it without wizefs.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::escape;
 use std::collections::BTreeMap;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::escape;
 use wizefs_fs::BucketPath;
 
 /// The most files in a site.

@@ -5,11 +5,11 @@ use super::links::{self, Purpose};
 use super::source::{Content, SourceFile};
 use super::sums::{MOST_FILES, MOST_SUMS};
 use super::{MOST_BYTES, is_page};
-use crate::features::sites::redirects::{self, Redirects};
-use crate::warning::{self, Warning};
 use percent_encoding::percent_decode_str;
 use std::collections::BTreeSet;
 use url::Url;
+use wizefs_api::warning::{self, Warning};
+use wizefs_sites::redirects::{self, Redirects};
 
 /// Where the site is taken to be.
 const HERE: &str = "http://site.invalid/";
@@ -43,7 +43,9 @@ impl<'a> Surprises<'a> {
             public: Base::of_site(page.as_deref(), sitemap.as_deref()),
             links: 0,
             has_too_many_rules: rules.as_ref().is_some_and(|rules| rules.size > redirects::MOST_BYTES),
-            rules: Redirects::parse(&crate::text_file::trimmed(&rules.and_then(|it| it.text).unwrap_or_default())),
+            rules: Redirects::parse(&wizefs_datadir::text_file::trimmed(
+                &rules.and_then(|it| it.text).unwrap_or_default(),
+            )),
             bytes: 0,
             hosts: BTreeSet::new(),
             missing: BTreeSet::new(),
@@ -53,7 +55,7 @@ impl<'a> Surprises<'a> {
     pub(crate) fn look(&mut self, path: &[u8], content: &Content) {
         self.bytes += content.size;
         let (Some(text), Some(find)) = (&content.text, links::finder_for(path)) else { return };
-        let Ok(here) = Url::parse(&format!("{HERE}{}", crate::api::url::segments(path))) else { return };
+        let Ok(here) = Url::parse(&format!("{HERE}{}", wizefs_api::url::segments(path))) else { return };
         for link in find(text) {
             let address = &text[link.range];
             if self.public.as_ref().is_some_and(|public| public.has(address)) {

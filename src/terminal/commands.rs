@@ -13,7 +13,6 @@ const GROUPS: [(&str, &str); 10] = [
     ("Coins and ownership", "wallet send token"),
     ("Help", "help completions man"),
 ];
-
 const ALIASES: [&str; 9] = ["backup", "c", "d", "g", "ls", "m", "p", "r", "u"];
 
 pub(crate) trait CommandList {

@@ -1,6 +1,5 @@
 //! Signals that end a command while it waits for a node or a person.
 
-use crate::error::{Error, Kind, Result};
 use std::cell::RefCell;
 use std::future::poll_fn;
 use std::io;
@@ -8,8 +7,8 @@ use std::task::Poll;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
-
-const ENDING: [i32; 4] = [libc::SIGINT, libc::SIGTERM, libc::SIGHUP, libc::SIGQUIT];
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_server::signals::{ENDING, change_mask, unblock};
 
 thread_local! {
     /// The listeners stay from one wait to the next, because a signal that nobody listens for is lost.
@@ -68,23 +67,6 @@ impl Deferred {
 impl Drop for Deferred {
     fn drop(&mut self) {
         unblock();
-    }
-}
-
-/// Let those signals through. A forked process inherits that they are blocked.
-pub(crate) fn unblock() {
-    change_mask(libc::SIG_UNBLOCK);
-}
-
-fn change_mask(how: i32) {
-    // SAFETY: the set is initialised before its use. These calls fail only for invalid numbers.
-    unsafe {
-        let mut set: libc::sigset_t = std::mem::zeroed();
-        libc::sigemptyset(&raw mut set);
-        for number in ENDING {
-            libc::sigaddset(&raw mut set, number);
-        }
-        libc::pthread_sigmask(how, &raw const set, std::ptr::null_mut());
     }
 }
 

@@ -2,8 +2,7 @@
 //!
 //! Workers only add to counters. A separate thread draws, so that the time advances even if the work does not.
 
-use super::{Terminal, count, size, talk};
-use crate::name::escape;
+use super::{Terminal, talk};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use parking_lot::Mutex;
 use std::io::IsTerminal;
@@ -14,6 +13,9 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
+use wizefs_api as api;
+use wizefs_api::name::escape;
+use wizefs_api::quantity::{count, size};
 
 /// Work that is shorter than this needs no progress bar.
 const MOMENT: Duration = Duration::from_millis(300);
@@ -239,7 +241,7 @@ impl Counts {
             Measure::Bytes => "bytes",
             Measure::Transactions => "transactions",
         };
-        serde_json::json!({"v": crate::api::V, "progress": {
+        serde_json::json!({"v": api::V, "progress": {
             "what": self.what, "unit": unit, "done": done, "total": (total > 0).then_some(total),
             "files": (files > 0).then_some(files), "seconds": seconds,
         }})

@@ -3,9 +3,9 @@
 //! If it is closed, the standard library opens `/dev/null` in its place before `main`, and a command would read that as an empty
 //! file.
 
-use crate::error::{Error, Kind, Result};
 use std::io::Stdin;
 use std::sync::atomic::{AtomicBool, Ordering};
+use wizefs_api::error::{Error, Kind, Result};
 
 static IS_CLOSED: AtomicBool = AtomicBool::new(false);
 

@@ -1,9 +1,9 @@
 //! Tables with aligned columns, also for wide characters.
 
 use super::Terminal;
-use crate::error::Result;
-use crate::name::escape;
 use unicode_width::UnicodeWidthStr;
+use wizefs_api::error::Result;
+use wizefs_api::name::escape;
 
 /// Aligned columns. The first `HELD` rows are held back to find the widths; the rest are printed directly.
 #[derive(Debug)]

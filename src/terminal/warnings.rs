@@ -1,8 +1,8 @@
 //! Prints the warnings of replies. A command that asks twice, for a plan and for its result, shows each warning once.
 
 use super::{Terminal, progress};
-use crate::warning::Warning;
 use parking_lot::Mutex;
+use wizefs_api::warning::Warning;
 
 struct Heard {
     all: Vec<Warning>,

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use wizefs::cli::CommandLine;
-use wizefs::error::EXIT_CODES;
+use wizefs_api::error::EXIT_CODES;
 
 /// The heading of the flags that the page describes only once.
 const OF_THE_NODE: &str = "If this starts the node";

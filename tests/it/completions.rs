@@ -85,7 +85,7 @@ fn the_other_shells_are_answered_and_have_scripts() {
 #[test]
 fn a_running_node_reports_what_is_in_an_archive() {
     let root = or_skip!(TestRoot::with_fuse());
-    let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("zip/tests/data/photos.zip");
+    let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/zip/tests/data/photos.zip");
     root.run_args(&["create", "photos", "--kind", "zip", "--from", archive.to_str().unwrap()]).expect(0);
     let listed = root.run("list photos --json").expect(0).json();
     let first = listed["entries"][0]["path"].as_str().unwrap().to_owned();

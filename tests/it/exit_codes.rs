@@ -11,7 +11,7 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
-use wizefs::error::EXIT_CODES;
+use wizefs_api::error::EXIT_CODES;
 
 /// A command fails with this code. `--json` reports the same code, in one line on stderr and with nothing on stdout.
 #[track_caller]

@@ -19,8 +19,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::Runtime;
-use wizefs::peer::{Expected, PeerKeys};
-use wizefs::root::Root;
+use wizefs_datadir::root::Root;
+use wizefs_peer::Expected;
+use wizefs_peer::PeerKeys;
 
 /// What the false node does with requests.
 #[derive(Debug, Clone, Copy)]

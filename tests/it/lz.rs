@@ -356,7 +356,7 @@ fn archives_in_another_form_are_whole_and_those_that_cannot_be_written_are_refus
     let part = fs::read(root.outside().join("plain")).unwrap();
     let end = part.len() - 22;
     fs::write(root.outside().join("part"), [&part[..end + 4], &[1, 0], &part[end + 6..]].concat()).unwrap();
-    let overlap = Path::new(env!("CARGO_MANIFEST_DIR")).join("zip/tests/data/overlap.zip");
+    let overlap = Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/zip/tests/data/overlap.zip");
     fs::copy(overlap, root.outside().join("overlap")).unwrap();
     for name in ["part", "overlap"] {
         assert_eq!(root.run(&format!("create {name} --kind lz --from {name} --json")).expect(10).error().1, "archive");

@@ -25,7 +25,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
     ),
     (
         "members of an archive are unpacked outside of it",
-        &["zip/tests/it/hostile_archives.rs names_cannot_leave_the_bucket"],
+        &["crates/zip/tests/it/hostile_archives.rs names_cannot_leave_the_bucket"],
     ),
     (
         "create of an archive's bucket that is there empties the archive",
@@ -34,7 +34,7 @@ const MISTAKES: [(&str, &[&str]); 40] = [
     (
         "the archive is deleted before it is written again",
         &[
-            "zip/tests/it/archive/kills.rs a_kill_leaves_a_whole_archive_with_every_commit_that_returned",
+            "crates/zip/tests/it/archive/kills.rs a_kill_leaves_a_whole_archive_with_every_commit_that_returned",
             "tests/it/lz.rs campaign_kills_under_load_lose_nothing_and_leave_whole_archives",
         ],
     ),
@@ -111,12 +111,12 @@ const MISTAKES: [(&str, &[&str]); 40] = [
         &[
             "ledger/src/chain/tests/coins.rs two_spenders_at_once_never_both_succeed",
             "ledger/src/chain/tests.rs several_sealers_at_once_make_one_chain",
-            "src/node/wallets/coins.rs many_signers_of_a_handle_make_one_transfer",
+            "crates/storage/src/wallets/coins.rs many_signers_of_a_handle_make_one_transfer",
         ],
     ),
     (
         "anybody fills the memory with prepared transactions",
-        &["src/node/wallets/coins.rs prepared_transfers_are_bounded_and_may_be_signed_again"],
+        &["crates/storage/src/wallets/coins.rs prepared_transfers_are_bounded_and_may_be_signed_again"],
     ),
     // The desktop.
     (

@@ -27,7 +27,7 @@ from time_checker import earlier_in, times_of, witnesses
 from token_checker import ownership
 
 OPENING = "wizefs.invalid/opened-content@v1\n"
-BUILT_IN_ROOTS = Path(__file__).parent / "../../src/time_stamp/roots.pem"
+BUILT_IN_ROOTS = Path(__file__).parent / "../../crates/evidence/src/time_stamp/roots.pem"
 WITHOUT_CONTENT = {"mkdir": "folder", "remove": "nothing", "rmdir": "nothing", "rename": "moved", "exchange": "unknown"}
 REFUSALS = {"differs": "another content", "missing": "the file does not exist", "uncompared": "nothing was compared"}
 

@@ -18,10 +18,10 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use std::fs;
 use std::time::Duration;
-use wizefs::peer::PeerKeys;
-use wizefs::root::Root;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::Label;
 use wizefs_ledger::shard::{ShardOp, ShardStatement};
+use wizefs_peer::PeerKeys;
 
 /// What `invite --shard` prints, without `wizefs`.
 pub(crate) fn invitation(main: &TestRoot) -> String {

@@ -166,7 +166,7 @@ fn campaign_the_vectors_of_age_open_or_fail_as_they_should() {
         }
         let ran = root.run(&format!("open in {name}.out -i keys --passfile pass"));
         let written = fs::read(root.outside().join(format!("{name}.out"))).ok();
-        let hash = written.map(|bytes| wizefs::api::hex(&Sha256::digest(bytes)));
+        let hash = written.map(|bytes| wizefs_api::hex(&Sha256::digest(bytes)));
         let expected = (field("expect: ") == "success").then(|| field("payload: "));
         let codes: &[i32] = if expected.is_some() { &[0] } else { &[9, 12, 26, 61] };
         // The crate also opens these two forms of an intact header, which early versions of age wrote.

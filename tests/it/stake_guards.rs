@@ -7,8 +7,8 @@ use crate::root::TestRoot;
 use crate::stake::{Consortium, requested};
 use serde_json::{Value, json};
 use std::net::TcpListener;
-use wizefs::peer::PeerKeys;
-use wizefs::root::Root;
+use wizefs_datadir::root::Root;
+use wizefs_peer::PeerKeys;
 
 #[test]
 fn neither_strangers_nor_a_member_can_take_the_places_of_others() {
@@ -42,7 +42,7 @@ fn a_member_cannot_change_where_another_is_looked_for() {
     let (liar, (address, key)) = (Liar::instead_of(&roots[3]), place(office));
     let decoy = TcpListener::bind("127.0.0.1:0").unwrap();
     let decoy = decoy.local_addr().unwrap();
-    let [of_lab, own] = [place(lab).1, liar.keys.public()].map(|key| wizefs::api::hex(&key));
+    let [of_lab, own] = [place(lab).1, liar.keys.public()].map(|key| wizefs_api::hex(&key));
     let names = json!({ decoy.to_string(): u64::MAX });
     let version = json!({
         "protocol": 1, "rules": wizefs_ledger::RULES, "chain": chain, "height": 0, "time_us": 0, "port": decoy.port(),

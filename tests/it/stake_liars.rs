@@ -161,7 +161,7 @@ fn a_voter_that_signs_twice_loses_its_coins_and_keeps_its_place() {
     expect_final(office, "docs", "b");
     eventually("the evidence", || stakes(office, "weight") == json!([1000, 1000, 1000, 0]));
     assert_eq!(stakes(office, "locked"), json!([1000, 1000, 1000, 0]));
-    let key = wizefs::api::hex(&court.liar.keys.cosigner.public());
+    let key = wizefs_api::hex(&court.liar.keys.cosigner.public());
     assert!(office.run("log --json").json_lines().iter().any(|line| line["op"] == "slash" && line["target"] == key));
     drop(court);
     root.run_long("create again").expect(0);

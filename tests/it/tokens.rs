@@ -98,7 +98,7 @@ fn wizefs_and_the_independent_checker_read_a_proof_of_ownership() {
         let printed = Ran::from(command.output().unwrap()).expect(0).stdout;
         printed.lines().filter(|line| !line.starts_with("refused")).collect::<String>()
     };
-    let (key, user) = (wallet["public_key"].as_str().unwrap(), wizefs::api::hex(&user.0));
+    let (key, user) = (wallet["public_key"].as_str().unwrap(), wizefs_api::hex(&user.0));
     assert_eq!(
         check("photo.jpg"),
         format!("ok block {} owner {key} user {user} until 4102444800000000", proven["block"])

@@ -7,9 +7,9 @@ use std::fs::{self, OpenOptions, Permissions};
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
-use wizefs::notary::Notary;
 use wizefs_fs::{BucketPath, Cause, Change, ChangeSink, Op};
 use wizefs_ledger::{Ledger, LogKey, Wallet};
+use wizefs_storage::chain::notary::Notary;
 
 /// A root with the mounted bucket `docs`.
 fn mounted(options: &str) -> Option<TestRoot> {
@@ -131,7 +131,7 @@ fn a_range_or_an_opening_is_never_ignored() {
     root.run("verify a.bin --proof p --range 0-9").expect(26);
     root.run("remove a.bin docs").expect(0);
     root.run("proof docs/a.bin -o p").expect(0);
-    fs::write(root.outside().join("open"), wizefs::proof_check::opening_text(&[7; 32])).unwrap();
+    fs::write(root.outside().join("open"), wizefs_evidence::proof_check::opening_text(&[7; 32])).unwrap();
     for more in ["--range 0-9", "--open open"] {
         let refused = root.run(&format!("verify nothing --proof p {more}")).expect(26);
         assert!(refused.stderr.contains("nothing was compared"), "{refused:?}");

@@ -92,7 +92,7 @@ fn each_wrong_request_gets_the_status_of_the_protocol() {
     let post = |text: &str| bob.ask("POST", ADD, "", text);
     let (first, old) = (since(&ann, 0), size(&ann));
     let origin = first.lines().nth(2).unwrap();
-    let last = format!("/.well-known/wizefs/witness/{}/checkpoint", wizefs::api::hex(&Sha256::digest(origin)));
+    let last = format!("/.well-known/wizefs/witness/{}/checkpoint", wizefs_api::hex(&Sha256::digest(origin)));
     let stranger = TestRoot::new();
     stranger.run("create docs").expect(0);
     let signature = first.trim_end().rsplit(' ').next().unwrap();

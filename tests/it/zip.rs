@@ -8,10 +8,10 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Copy an archive of `zip/tests/data` to `place`. `make.sh` there shows how it was made.
+/// Copy an archive of `crates/zip/tests/data` to `place`. `make.sh` there shows how it was made.
 fn give(root: &TestRoot, name: &str, place: &str) -> PathBuf {
     let place = root.outside().join(place);
-    fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("zip/tests/data").join(name), &place).unwrap();
+    fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/zip/tests/data").join(name), &place).unwrap();
     place
 }
 

@@ -11,7 +11,7 @@ export const setToken = (value: string): void => {
 
 export const getToken = (): string => token;
 
-/** A failure with the node's own name for it, as in `src/error.rs`. */
+/** A failure with the node's own name for it, as in `crates/api/src/error.rs`. */
 export class Failure extends Error {
   readonly kind: string;
   readonly hint: string | null;

@@ -7,26 +7,21 @@ mod ahead;
 mod changes;
 mod databases;
 mod found;
+pub mod from_copy;
 mod kept;
 mod pass;
 mod recorded;
 mod remedy;
 mod repair;
 mod resume;
-pub(crate) mod scheduled;
+pub mod scheduled;
 
-pub(crate) use changes::{MOUNTER, accept_reviewed, look_for_changes, review};
-pub(crate) use kept::begin;
-pub(crate) use repair::repair;
+pub use changes::{MOUNTER, accept_reviewed, look_for_changes, review};
+pub use kept::begin;
+pub use repair::repair;
 
-use crate::api::{self, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::chain::marks::is_foreign;
-use crate::node::copies::Copies;
-use crate::node::exclusions::Exclusions;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::{Node, OpenBucket};
+use crate::counters::Counters;
+use crate::lifecycle::Lifecycle;
 use pass::Pass;
 use recorded::{expectation, symlink};
 use resume::Position;
@@ -36,22 +31,107 @@ use std::ffi::OsStr;
 use std::iter::Peekable;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use std::vec::IntoIter;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, VerifyLine, VerifyPath, VerifyProgress, VerifySummary};
 use wizefs_fs::{AnyBucket, ArchiveCheck, BucketPath, ContentCheck, Found, FoundKind, FsError};
-use wizefs_ledger::{Cause, Content, Entry, EntryNode, Leaf};
+use wizefs_ledger::{Cause, Content, Entry, EntryNode, Leaf, Ledger};
+use wizefs_replication::copier::Copier;
+use wizefs_replication::downloads::Downloads;
+use wizefs_replication::local_copies::LocalCopies;
+use wizefs_replication::peers::Peers;
+use wizefs_replication::services::Replication;
+use wizefs_runner::Runner;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::buckets::check_times::CheckTimes;
+use wizefs_storage::buckets::open_bucket::OpenBucket;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::chain::marks::is_foreign;
+use wizefs_storage::exclusions::Exclusions;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::history::History;
+use wizefs_storage::ledger_paths::tree_path;
+use wizefs_storage::live_config::LiveConfig;
+use wizefs_storage::log::Log;
+use wizefs_storage::mounts::Mounts;
+use wizefs_storage::services::Storage;
+use wizefs_storage::versions::Versions;
 
 /// The shortest time between two progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
+/// Compares files and versions with the ledger, and repairs them.
+pub struct Verifier {
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    live_config: Arc<LiveConfig>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    buckets: Arc<OpenBuckets>,
+    check_times: Arc<CheckTimes>,
+    local_copies: Arc<LocalCopies>,
+    downloads: Arc<Downloads>,
+    versions: Arc<Versions>,
+    files: Arc<Files>,
+    history: Arc<History>,
+    log: Arc<Log>,
+    mounts: Arc<Mounts>,
+    copier: Arc<Copier>,
+    counters: Arc<Counters>,
+    lifecycle: Arc<Lifecycle>,
+    weak: Weak<Verifier>,
+}
+
+impl Verifier {
+    pub(crate) fn new(
+        storage: &Storage,
+        peers: &Peers,
+        folders: &Folders,
+        replication: &Replication,
+        counters: &Arc<Counters>,
+        lifecycle: &Arc<Lifecycle>,
+    ) -> Arc<Verifier> {
+        Arc::new_cyclic(|weak| Verifier {
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            live_config: Arc::clone(&storage.live_config),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            buckets: Arc::clone(&storage.buckets),
+            check_times: Arc::clone(&storage.check_times),
+            local_copies: Arc::clone(&peers.local_copies),
+            downloads: Arc::clone(&peers.downloads),
+            versions: Arc::clone(&folders.versions),
+            files: Arc::clone(&folders.files),
+            history: Arc::clone(&folders.history),
+            log: Arc::clone(&folders.log),
+            mounts: Arc::clone(&folders.mounts),
+            copier: Arc::clone(&replication.copier),
+            counters: Arc::clone(counters),
+            lifecycle: Arc::clone(lifecycle),
+            weak: Weak::clone(weak),
+        })
+    }
+
+    /// This service, for a task or thread that outlives the caller.
+    fn to_arc(&self) -> Arc<Verifier> {
+        self.weak.upgrade().expect("invariant: a service that is borrowed is in its Arc")
+    }
+}
+
 /// What to report besides differences.
 #[derive(Debug, Clone, Copy, Default, serde::Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub(crate) struct Tell {
+pub struct Tell {
     /// Also each match.
-    pub(crate) verbose: bool,
+    pub verbose: bool,
     /// Also the progress from time to time.
-    pub(crate) progress: bool,
+    pub progress: bool,
 }
 
 /// Compare all buckets, one bucket, or a path in one, and report each difference and what else is requested. The summary comes
@@ -59,18 +139,18 @@ pub(crate) struct Tell {
 ///
 /// # Errors
 /// Those that prevent the comparison, also of a part: a locked bucket, or a copy that cannot be updated. Differences are lines.
-pub(crate) fn run(
-    node: &Node,
+pub fn run(
+    verifier: &Verifier,
     scope: Option<(&BucketName, &BucketPath)>,
     detail: Tell,
     emit: &mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
 ) -> Result<()> {
     let scopes = match scope {
         Some((name, path)) => vec![(name.clone(), path.clone())],
-        None => node.bucket_names().into_iter().map(|name| (name, BucketPath::ROOT)).collect(),
+        None => verifier.catalog.bucket_names().into_iter().map(|name| (name, BucketPath::ROOT)).collect(),
     };
 
-    let mut pass = Pass::new(node, detail, emit);
+    let mut pass = Pass::new(verifier, detail, emit);
     for (name, path) in scopes {
         match pass.bucket(&name, &path) {
             Ok(ControlFlow::Continue(())) => {}
@@ -91,7 +171,7 @@ fn place_on_disk(fs: &AnyBucket, path: &BucketPath) -> Result<BucketPath> {
 }
 
 struct Check<'a> {
-    node: &'a Node,
+    verifier: &'a Verifier,
     bucket: &'a OpenBucket,
     fs: &'a AnyBucket,
     exclusions: &'a Exclusions,
@@ -233,14 +313,14 @@ impl Check<'_> {
     fn is_excluded(&self, path: &BucketPath, entry: Option<&Entry>, found: Option<&Found>) -> Result<bool> {
         match (entry, found.map(|found| found.kind == FoundKind::Directory)) {
             (Some(entry), is_folder) if is_folder.is_none_or(|is_folder| is_folder == entry.is_directory()) => {
-                self.exclusions.covers_entry(self.node, path.as_bytes(), entry)
+                self.exclusions.covers_entry(&self.verifier.chain, path.as_bytes(), entry)
             }
             (_, is_folder) => Ok(self.exclusions.covers(path.as_bytes(), is_folder == Some(true))),
         }
     }
 
     fn entry(&self, path: &BucketPath) -> Result<Option<Entry>> {
-        Ok(self.node.ledger().entry(&self.bucket.id, &tree_path(path)?)?)
+        Ok(self.verifier.ledger.entry(&self.bucket.id, &tree_path(path)?)?)
     }
 
     /// Compare everything in the folder at `path`. Folders may be nested thousands of levels deep.
@@ -268,7 +348,7 @@ impl Check<'_> {
 
     /// Both sides of the folder at `path`; `None` for a folder that cannot be read, which is reported.
     fn level(&mut self, path: &BucketPath) -> Result<ControlFlow<(), Level>> {
-        let recorded = self.node.ledger().list(&self.bucket.id, &tree_path(path)?)?;
+        let recorded = self.verifier.ledger.list(&self.bucket.id, &tree_path(path)?)?;
         let mut level = Level::new(path.clone());
         if let Some(Found { kind: FoundKind::Directory, .. }) = self.fs.inspect(path)? {
             self.recognize(path);
@@ -323,7 +403,7 @@ impl Check<'_> {
                 self.summary.bytes = read_before;
                 self.fs.drain()?;
                 let entry = self.entry(path)?;
-                let was_awaited = Copies::of(self.node).is_awaited(&self.bucket.id, path)?;
+                let was_awaited = self.verifier.downloads.is_awaited(&self.bucket.id, path)?;
                 let found = self.fs.inspect(path)?;
                 let verdict = self.verdict(path, entry.as_ref(), found.as_ref(), None)?;
                 let is_changing = !matches!(verdict, Verdict::Ok) && self.has_changed(path, entry.as_ref())?;
@@ -395,7 +475,7 @@ impl Check<'_> {
             }
             (Some(entry), Some(found)) => (entry, found),
         };
-        let has_mode = Copies::of(self.node).has_mode_on_disk((self.bucket, self.fs), found, entry);
+        let has_mode = self.verifier.buckets.has_mode_on_disk((self.bucket, self.fs), found, entry);
         match (&entry.node, found.kind) {
             (EntryNode::Directory { mode, .. }, FoundKind::Directory) => Ok(match mode {
                 Some(mode) if !has_mode => mode_differs(*mode, found.mode),
@@ -444,7 +524,7 @@ impl Check<'_> {
             return Ok(Verdict::Foreign);
         }
         // A copy gets the content only when it has a hash.
-        if Copies::of(self.node).is_copy(&self.bucket.id)? {
+        if self.verifier.catalog.is_copy(&self.bucket.id)? {
             return Ok(Verdict::Pending);
         }
         let damaged = |field, expected: String, found: String| Verdict::Damaged {
@@ -547,7 +627,7 @@ impl Check<'_> {
             position.borrow_mut().suspect(path);
         }
         let logged = match entry {
-            Some(entry) => self.node.ledger().transaction(&entry.content_txid())?,
+            Some(entry) => self.verifier.ledger.transaction(&entry.content_txid())?,
             None => None,
         };
         let leaf = entry.and_then(Entry::leaf);

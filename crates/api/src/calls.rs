@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// What a message does to a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum CallStep {
+pub enum CallStep {
     /// Begins it.
     Offer,
     /// Takes it.
@@ -16,23 +16,23 @@ pub(crate) enum CallStep {
 
 /// One step of a call, as it is signed.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Call {
+pub struct Call {
     /// The step.
-    pub(crate) step: CallStep,
+    pub step: CallStep,
     /// Whether the sender's camera is on.
     #[serde(default)]
-    pub(crate) video: bool,
+    pub video: bool,
     /// The session description of WebRTC, with all candidates. At most 32 KiB.
     #[serde(default)]
-    pub(crate) sdp: String,
+    pub sdp: String,
     /// In an offer: the address of the caller's relay. The called browser asks it for its own public address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) relay: Option<String>,
+    pub relay: Option<String>,
 }
 
 impl Call {
     /// The bytes of its texts.
-    pub(crate) fn bytes(&self) -> usize {
+    pub fn bytes(&self) -> usize {
         self.sdp.len() + self.relay.as_ref().map_or(0, String::len)
     }
 }
@@ -40,7 +40,7 @@ impl Call {
 /// What became of an offer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum CallState {
+pub enum CallState {
     /// It can be answered now.
     Ringing,
     /// It was answered. The node does not learn whether the browsers connect, or when they hang up.
@@ -55,57 +55,57 @@ pub(crate) enum CallState {
 
 /// A call of the last minutes.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
-pub(crate) struct RecentCall {
+pub struct RecentCall {
     /// The id of the offer.
-    pub(crate) id: String,
+    pub id: String,
     /// The contact.
-    pub(crate) who: String,
+    pub who: String,
     /// Whether this root has called.
-    pub(crate) mine: bool,
+    pub mine: bool,
     /// What became of it.
-    pub(crate) state: CallState,
+    pub state: CallState,
     /// The contact's offer or answer, whose signature is checked.
-    pub(crate) theirs: Option<Call>,
+    pub theirs: Option<Call>,
     /// How far the offer has come.
-    pub(crate) delivery: super::Delivery,
+    pub delivery: crate::Delivery,
     /// Why it waits, or has failed.
-    pub(crate) problem: Option<String>,
+    pub problem: Option<String>,
 }
 
 /// The calls of the last minutes.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
-pub(crate) struct RecentCalls {
+pub struct RecentCalls {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The calls.
-    pub(crate) calls: Vec<RecentCall>,
+    pub calls: Vec<RecentCall>,
 }
 
 /// A TURN server through which calls can go.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct NewRelay {
+pub struct NewRelay {
     /// Its address, such as `turn:example.org:3478`.
-    pub(crate) url: String,
+    pub url: String,
     /// Its `static-auth-secret`. Without one, the present secret stays.
     #[serde(default)]
-    pub(crate) secret: String,
+    pub secret: String,
     /// Use only the relay, so that contacts do not learn your addresses.
     #[serde(default)]
-    pub(crate) always: bool,
+    pub always: bool,
 }
 
 /// The relay as a browser needs it. The secret stays in the node.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Relay {
+pub struct Relay {
     /// Its address.
-    pub(crate) url: String,
+    pub url: String,
     /// Whether calls use only the relay.
-    pub(crate) always: bool,
+    pub always: bool,
     /// The name of a login for 12 hours.
-    pub(crate) username: Option<String>,
+    pub username: Option<String>,
     /// Its password.
-    pub(crate) credential: Option<String>,
+    pub credential: Option<String>,
     /// Why there is no login.
-    pub(crate) problem: Option<String>,
+    pub problem: Option<String>,
 }

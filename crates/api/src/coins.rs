@@ -1,6 +1,6 @@
 //! Types for coins and blocks: `wallet`, `send`, `block`, `mine`.
 
-use super::{LogLine, TxStatus};
+use crate::{LogLine, TxStatus};
 use serde::{Deserialize, Serialize};
 
 /// A wallet: `wizefs wallet`.
@@ -138,7 +138,7 @@ pub struct WalletPassphrase {
     pub passphrase: Option<String>,
     /// Or its exact bytes, in Base64.
     #[schema(value_type = Option<String>)]
-    pub passphrase_b64: Option<super::Passphrase>,
+    pub passphrase_b64: Option<crate::Passphrase>,
 }
 
 impl std::fmt::Debug for WalletPassphrase {

@@ -1,7 +1,7 @@
 //! Types for `wizefs create`: the request, its progress and the result.
 
-use super::{BucketRole, ErrorBody, Passphrase, SiteNote, VersionsMode, WirePath};
 use crate::name::{BucketKind, BucketName};
+use crate::{BucketRole, ErrorBody, Passphrase, SiteNote, VersionsMode, WirePath};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -41,10 +41,10 @@ pub struct Create {
     pub role: Option<BucketRole>,
     /// Patterns with the rules of gitignore. Such paths are not imported.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) exclude: Vec<String>,
+    pub exclude: Vec<String>,
     /// Which contents to keep, instead of the default. A request has this in its query.
     #[serde(skip)]
-    pub(crate) versions: Option<VersionsMode>,
+    pub versions: Option<VersionsMode>,
 }
 
 impl Create {

@@ -7,67 +7,67 @@ use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// The least number of digits that mean an id.
-pub(crate) const ID_DIGITS: usize = 8;
+pub const ID_DIGITS: usize = 8;
 
 /// A deleted bucket of which this machine still has files or versions.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct DeletedBucket {
+pub struct DeletedBucket {
     /// Its id. The first eight or more digits are enough to name it.
-    pub(crate) id: String,
+    pub id: String,
     /// The name that it had.
-    pub(crate) origin: BucketName,
+    pub origin: BucketName,
     /// When it was deleted.
-    pub(crate) deleted: String,
+    pub deleted: String,
     /// It is not erased before this time. Null if it has no end, as under a hold.
-    pub(crate) until: Option<String>,
+    pub until: Option<String>,
     /// The number of its last files.
-    pub(crate) files: u64,
+    pub files: u64,
     /// The sum of their sizes.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// What its versions take on this machine.
-    pub(crate) versions_bytes: u64,
+    pub versions_bytes: u64,
     /// The machine that can undelete it, if that is another one.
-    pub(crate) home: Option<String>,
+    pub home: Option<String>,
     /// The adopted folder or archive, which wizefs never erases.
     #[schema(value_type = Option<String>)]
-    pub(crate) released: Option<PathBuf>,
+    pub released: Option<PathBuf>,
 }
 
 /// `wizefs list --deleted`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct DeletedBuckets {
+pub struct DeletedBuckets {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// In the order of their deletions.
-    pub(crate) buckets: Vec<DeletedBucket>,
+    pub buckets: Vec<DeletedBucket>,
 }
 
 /// The reply to an undelete.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Undeleted {
+pub struct Undeleted {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// Its name from now on.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// Its id, which has not changed.
-    pub(crate) id: String,
+    pub id: String,
     /// Its folder or archive.
     #[schema(value_type = String)]
-    pub(crate) backing: PathBuf,
+    pub backing: PathBuf,
     /// Where it was mounted at each start, if that folder is missing or has another use now.
     #[schema(value_type = Option<String>)]
-    pub(crate) former_mountpoint: Option<PathBuf>,
+    pub former_mountpoint: Option<PathBuf>,
 }
 
 /// The reply to the erasure of a deleted bucket.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct BucketErased {
+pub struct BucketErased {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The name that it had.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// Its id.
-    pub(crate) id: String,
+    pub id: String,
 }
 
 impl DeletedBuckets {
@@ -81,7 +81,7 @@ impl DeletedBuckets {
     }
 
     /// The bucket with this name or id that was deleted last.
-    pub(crate) fn last(&self, wanted: &str) -> Result<&DeletedBucket> {
+    pub fn last(&self, wanted: &str) -> Result<&DeletedBucket> {
         self.matching(wanted).pop().ok_or_else(|| {
             let error = Error::new(Kind::BucketUnknown, format!("this machine keeps no deleted bucket {wanted}"));
             error.hint("wizefs list --deleted")
@@ -89,7 +89,7 @@ impl DeletedBuckets {
     }
 
     /// As [`DeletedBuckets::last`], for what cannot be undone: it must be the only one.
-    pub(crate) fn only(&self, wanted: &str) -> Result<&DeletedBucket> {
+    pub fn only(&self, wanted: &str) -> Result<&DeletedBucket> {
         let ids = Vec::from_iter(self.matching(wanted).into_iter().map(|bucket| short(&bucket.id)));
         if ids.len() > 1 {
             let error = Error::new(Kind::Usage, format!("{wanted} means several deleted buckets: {}", ids.join(", ")));

@@ -1,54 +1,54 @@
 //! Types for `forget`.
 
-use super::WirePath;
+use crate::WirePath;
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
 /// `wizefs forget --content`.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ContentsErased {
+pub struct ContentsErased {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// The number of replaced versions whose content is erased.
-    pub(crate) erased: u64,
+    pub erased: u64,
     /// The number of those whose content stays, because another version has it too.
-    pub(crate) staying: u64,
+    pub staying: u64,
     /// `ORIGIN/PATH` of one such other version.
-    pub(crate) content_stays: Option<String>,
+    pub content_stays: Option<String>,
     /// The bytes that the packs have lost.
-    pub(crate) freed: u64,
+    pub freed: u64,
     /// Whether nothing was erased, because of `dry_run`.
-    pub(crate) dry_run: bool,
+    pub dry_run: bool,
     /// The files whose versions are erased, and then those whose versions stay.
     #[serde(default)]
-    pub(crate) files: Vec<ErasedFile>,
+    pub files: Vec<ErasedFile>,
     /// The number of present files at the path. Their contents stay.
     #[serde(default)]
-    pub(crate) present: u64,
+    pub present: u64,
 }
 
 /// Some replaced versions of one path.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ErasedFile {
+pub struct ErasedFile {
     /// The path that they had.
     #[serde(flatten)]
-    pub(crate) path: WirePath,
+    pub path: WirePath,
     /// Their number.
-    pub(crate) versions: u64,
+    pub versions: u64,
     /// The sum of their sizes.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// Why they stay. Null if they are erased.
-    pub(crate) stays: Option<WhyKept>,
+    pub stays: Option<WhyKept>,
     /// `ORIGIN/PATH` of the file because of which they stay.
-    pub(crate) because: Option<String>,
+    pub because: Option<String>,
 }
 
 /// Why an erasure leaves a content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum WhyKept {
+pub enum WhyKept {
     /// It belongs to a document that was moved elsewhere.
     OtherFile,
     /// It belongs to a deleted folder, into whose place the present one was moved.

@@ -165,7 +165,6 @@ const TABLE: &[ErrorRow] = &[
     row(Kind::NotFinal, "not-final", 62, 503, 14, "it becomes final by itself when more nodes are reachable; wizefs nodes shows which are missing"),
     row(Kind::Unauthorised, "unauthorised", 61, 403, 7, ""),
 ];
-
 /// The meaning of each exit code. Scripts rely on them. The help, the manual pages and docs/CLI.md repeat them.
 pub const EXIT_CODES: &[(u8, &str)] = &[
     (0, "ok"),
@@ -193,13 +192,12 @@ pub const EXIT_CODES: &[(u8, &str)] = &[
     (61, "not authorised"),
     (62, "stored, not final: too few nodes reachable, or a request waits for the others"),
 ];
-
 /// The meaning of exit codes above [`EXIT_CODES`].
 pub const EXIT_BY_SIGNAL: &str = "ended by signal n";
 
 impl Kind {
     /// The signal that interrupted the work, if that is the failure.
-    pub(crate) fn signal(self) -> Option<u8> {
+    pub fn signal(self) -> Option<u8> {
         match self {
             Kind::Signal(number) => Some(number),
             _ => None,
@@ -231,7 +229,7 @@ impl Kind {
     }
 
     /// The kind that another process calls `name`; unknown names are [`Kind::Failed`].
-    pub(crate) fn named(name: &str) -> Kind {
+    pub fn named(name: &str) -> Kind {
         TABLE.iter().find(|row| row.name == name).map_or(Kind::Failed, |row| row.kind)
     }
 }
@@ -262,14 +260,14 @@ impl Error {
 
     /// The same failure with a more specific hint.
     #[must_use]
-    pub(crate) fn hint(mut self, hint: impl Into<String>) -> Error {
+    pub fn hint(mut self, hint: impl Into<String>) -> Error {
         self.hint = Some(hint.into());
         self
     }
 
     /// The same failure without a hint, if that of the row does not help.
     #[must_use]
-    pub(crate) fn without_hint(mut self) -> Error {
+    pub fn without_hint(mut self) -> Error {
         self.hint = None;
         self
     }
@@ -286,15 +284,15 @@ impl Error {
 }
 
 /// The number of problems that one message names.
-pub(crate) const MOST_NAMED: usize = 10;
+pub const MOST_NAMED: usize = 10;
 
 /// Several problems in one message. Of many, only the first are named.
-pub(crate) fn listed(problems: &[String]) -> String {
+pub fn listed(problems: &[String]) -> String {
     listed_among(problems, problems.len() as u64)
 }
 
 /// As [`listed`], if there are `count` problems in all.
-pub(crate) fn listed_among(problems: &[String], count: u64) -> String {
+pub fn listed_among(problems: &[String], count: u64) -> String {
     let named = &problems[..problems.len().min(MOST_NAMED)];
     match count.saturating_sub(named.len() as u64) {
         0 => named.join("; "),
@@ -303,7 +301,7 @@ pub(crate) fn listed_among(problems: &[String], count: u64) -> String {
 }
 
 /// `No such file or directory (os error 2)` without the number, which does not help the reader.
-pub(crate) fn plain(error: &std::io::Error) -> String {
+pub fn plain(error: &std::io::Error) -> String {
     let text = error.to_string();
     match text.split_once(" (os error") {
         Some((sentence, _)) => sentence.to_lowercase(),

@@ -1,7 +1,7 @@
 //! Types for `/v1/events`.
 
-use super::{LogLine, MessageEvent};
 use crate::name::BucketName;
+use crate::{LogLine, MessageEvent};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 

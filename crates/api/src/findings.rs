@@ -1,9 +1,11 @@
 //! Types for what checks have found.
 
-use super::{BucketStatus, Progress, WirePath};
 use crate::name::BucketName;
+use crate::{BucketStatus, Progress, WirePath};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
+use wizefs_fs::BucketPath;
 
 /// What the last check of a bucket has found. It is kept until the next one.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
@@ -106,14 +108,81 @@ pub struct Checked {
 
 /// Files on the node's machine that a command is about to replace.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct KeepRequest {
+pub struct KeepRequest {
     /// Absolute paths, without symbolic links in their folders.
-    pub(crate) paths: Vec<WirePath>,
+    pub paths: Vec<WirePath>,
 }
 
 /// The reply to a [`KeepRequest`]. It comes with a warning for each content that has no version.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct KeepReply {
+pub struct KeepReply {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
+}
+
+/// The most findings of a bucket that are kept.
+pub const MOST_FINDINGS: usize = 10_000;
+
+impl Findings {
+    /// Those at or below a path.
+    pub fn below(mut self, path: &BucketPath) -> Vec<Finding> {
+        self.findings.retain(|finding| finding.is_in(path));
+        self.findings
+    }
+
+    /// How many damaged, missing and foreign paths the last check has counted, but whose names are not kept: there were too many, or
+    /// the bucket is encrypted and was locked since.
+    pub fn unnamed(&self) -> [u64; 3] {
+        let [damaged, missing, foreign] = count_differences(&self.findings);
+        self.checked.as_ref().map_or([0; 3], |all| {
+            [
+                all.damaged.saturating_sub(damaged),
+                all.missing.saturating_sub(missing),
+                all.foreign.saturating_sub(foreign),
+            ]
+        })
+    }
+
+    /// The findings that add something to these, by their paths.
+    pub fn news_among<'a>(&self, new: &'a [Finding]) -> BTreeMap<Vec<u8>, &'a Finding> {
+        // A finding without a name may be the same one.
+        if self.unnamed() != [0; 3] {
+            return BTreeMap::new();
+        }
+
+        let mut news: BTreeMap<Vec<u8>, &Finding> = new.iter().map(|found| (found.path.bytes(), found)).collect();
+        for old in &self.findings {
+            let path = old.path.bytes();
+            if news.get(&path).is_some_and(|new| [new.difference, Difference::Damaged].contains(&old.difference)) {
+                news.remove(&path);
+            }
+        }
+        news
+    }
+
+    /// Replace some findings by others. Those without a name still count.
+    pub fn replace(&mut self, is_over: impl Fn(&Finding) -> bool, mut new: Vec<Finding>) {
+        let unnamed = self.unnamed();
+        self.findings.retain(|finding| !is_over(finding));
+        self.findings.append(&mut new);
+        let named = count_differences(&self.findings);
+        if let Some(checked) = &mut self.checked {
+            [checked.damaged, checked.missing, checked.foreign] = std::array::from_fn(|at| named[at] + unnamed[at]);
+        }
+        self.findings.truncate(MOST_FINDINGS);
+    }
+}
+
+impl Finding {
+    /// Whether it is about this path or something in it.
+    pub fn is_in(&self, path: &BucketPath) -> bool {
+        let (found, above) = (self.path.text(), String::from_utf8_lossy(path.as_bytes()));
+        found.strip_prefix(&*above).is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || above.is_empty())
+    }
+}
+
+/// How many of these are damaged, missing and foreign.
+pub fn count_differences(findings: &[Finding]) -> [u64; 3] {
+    let count = |difference| findings.iter().filter(|found| found.difference == difference).count() as u64;
+    [Difference::Damaged, Difference::Missing, Difference::Foreign].map(count)
 }

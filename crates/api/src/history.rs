@@ -1,7 +1,7 @@
 //! Types for the history: `log`, `verify`, `integrity`.
 
-use super::{Actor, DocumentEvent, TxStatus, WirePath};
 use crate::name::BucketName;
+use crate::{Actor, DocumentEvent, TxStatus, WirePath};
 use serde::{Deserialize, Serialize};
 
 /// A transaction: `wizefs log`.
@@ -58,25 +58,25 @@ pub struct LogLine {
     pub amount: Option<u64>,
     /// The receivers of a transfer, without what returns to its author.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub to: Vec<super::Receiver>,
+    pub to: Vec<crate::Receiver>,
     /// What happened to a token. A `mint`, `give`, `lend` or `burn` without it came too late, and changed nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub token: Option<super::TokenEvent>,
+    pub token: Option<crate::TokenEvent>,
     /// Address of the wallet that got a new key. A `rotate` without it came too late.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rotated: Option<String>,
     /// The number of the change in its bucket, or of the one that a note is about.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) change: Option<u64>,
+    pub change: Option<u64>,
     /// Who has made it, if that is recorded. Of the operation `who`: the names in the record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) by: Vec<Actor>,
+    pub by: Vec<Actor>,
     /// With `events`: what a final change means for its document.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) event: Option<DocumentEvent>,
+    pub event: Option<DocumentEvent>,
     /// The time that voters have signed for its block, if the author's time differs by more than an hour.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) block_time: Option<String>,
+    pub block_time: Option<String>,
 }
 
 /// A line of `wizefs verify`.
@@ -231,8 +231,8 @@ pub struct Forgotten {
     pub dry_run: bool,
     /// `ORIGIN/PATH` of another version with the same content, because of which that content stays.
     #[serde(default)]
-    pub(crate) content_stays: Option<String>,
+    pub content_stays: Option<String>,
     /// What the transaction says. Only a dry run has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) transaction: Option<LogLine>,
+    pub transaction: Option<LogLine>,
 }

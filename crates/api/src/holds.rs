@@ -9,20 +9,20 @@ pub(crate) const HOLD_KEY: &[u8] = wizefs_ledger::stake::records::HOLD;
 
 /// A legal hold: no recorded content of the bucket may be dropped or erased.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Hold {
+pub struct Hold {
     /// Why.
-    pub(crate) reason: String,
+    pub reason: String,
     /// The transaction that began it.
-    pub(crate) txid: String,
+    pub txid: String,
     /// Its block.
-    pub(crate) block: Option<u64>,
+    pub block: Option<u64>,
     /// Its time.
-    pub(crate) time: String,
+    pub time: String,
 }
 
 impl Hold {
     /// The error for whatever would erase something of this bucket.
-    pub(crate) fn refusal(&self, bucket: &str) -> Error {
+    pub fn refusal(&self, bucket: &str) -> Error {
         let text = format!("nothing of {bucket} may be erased, because it is under a hold: {}", self.reason);
         Error::new(Kind::Refused, text).hint(format!("when the hold is over: wizefs bucket hold {bucket} --end"))
     }
@@ -30,18 +30,18 @@ impl Hold {
 
 /// Begins a hold.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct HoldRequest {
+pub struct HoldRequest {
     /// Why. Every machine of the chain can read it, and it cannot be erased.
-    pub(crate) reason: String,
+    pub reason: String,
 }
 
 /// `wizefs bucket hold`.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct HoldReply {
+pub struct HoldReply {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// Its hold, if there is one.
-    pub(crate) hold: Option<Hold>,
+    pub hold: Option<Hold>,
 }

@@ -5,13 +5,13 @@ use std::fmt;
 
 /// A path that a machine lacks.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct LackLine {
+pub struct LackLine {
     /// Name of the machine.
-    pub(crate) node: String,
+    pub node: String,
     /// `ORIGIN/PATH`. A folder stands for all in it that was not compared yet.
-    pub(crate) path: String,
+    pub path: String,
     /// Why it is not there.
-    pub(crate) reason: String,
+    pub reason: String,
 }
 
 impl fmt::Display for LackLine {

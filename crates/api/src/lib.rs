@@ -1,32 +1,39 @@
-//! The types of requests and replies: `--json` prints what `/v1` returns.
+//! What users and programs rely on: errors and exit codes, names, problems, warnings, and the types of requests and replies.
 //!
-//! Times are RFC 3339 UTC, sizes are bytes, hashes are complete and in lower-case hex. A path that is not UTF-8 is shown with
-//! U+FFFD, and has its bytes in base64 beside it.
+//! `--json` prints what `/v1` returns. Times are RFC 3339 UTC, sizes are bytes, hashes are complete and in lower-case hex. A path that
+//! is not UTF-8 is shown with U+FFFD, and has its bytes in base64 beside it.
 
 mod batch;
 mod calls;
+pub mod clock;
 mod coins;
 mod create;
 mod deleted;
 mod encryption;
 mod erasures;
+pub mod error;
 mod events;
 mod exclusions;
 mod findings;
 mod history;
 mod holds;
 mod lacking;
-pub(crate) mod lines;
-pub(crate) mod log_line;
+pub mod lines;
+pub mod log_line;
 mod mail;
+pub mod name;
 mod nodes;
 mod offsite;
 mod packages;
 mod past;
 mod places;
+pub mod problem;
 mod problems;
 mod proofs;
+pub mod quantity;
+pub mod random;
 mod recording;
+pub mod response;
 mod restore;
 mod retention;
 mod safety;
@@ -39,56 +46,58 @@ mod stake;
 mod status;
 mod tokens;
 mod ui;
-pub(crate) mod url;
+pub mod url;
 mod versions;
 mod warned;
+pub mod warning;
+pub mod when;
 mod who;
 mod witnesses;
 mod working;
 
-pub(crate) use batch::*;
-pub(crate) use calls::*;
+pub use batch::*;
+pub use calls::*;
 pub use coins::*;
 pub use create::*;
-pub(crate) use deleted::*;
+pub use deleted::*;
 pub use encryption::*;
-pub(crate) use erasures::*;
+pub use erasures::*;
 pub use events::*;
-pub(crate) use exclusions::*;
+pub use exclusions::*;
 pub use findings::*;
 pub use history::*;
-pub(crate) use holds::*;
-pub(crate) use lacking::*;
+pub use holds::*;
+pub use lacking::*;
 pub use mail::*;
 pub use nodes::*;
-pub(crate) use offsite::*;
-pub(crate) use packages::*;
-pub(crate) use past::*;
+pub use offsite::*;
+pub use packages::*;
+pub use past::*;
 pub use places::*;
-pub(crate) use problems::*;
+pub use problems::*;
 pub use proofs::*;
-pub(crate) use recording::*;
-pub(crate) use restore::*;
-pub(crate) use retention::*;
-pub(crate) use safety::*;
+pub use recording::*;
+pub use restore::*;
+pub use retention::*;
+pub use safety::*;
 pub use search::*;
 pub use sessions::*;
-pub(crate) use shards::*;
+pub use shards::*;
 pub use sites::*;
-pub(crate) use snapshots::*;
-pub(crate) use stake::*;
+pub use snapshots::*;
+pub use stake::*;
 pub use status::*;
 pub use tokens::*;
 pub use ui::*;
-pub(crate) use versions::*;
-pub(crate) use warned::*;
-pub(crate) use who::*;
-pub(crate) use witnesses::*;
-pub(crate) use working::*;
+pub use versions::*;
+pub use warned::*;
+pub use who::*;
+pub use witnesses::*;
+pub use working::*;
 
-use crate::error::{Error, Kind};
-use crate::name::{BucketKind, BucketName};
 use base64::Engine;
+use error::{Error, Kind};
+use name::{BucketKind, BucketName};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -154,7 +163,7 @@ impl From<&BucketPath> for WirePath {
 }
 
 /// Convert the bytes of a path.
-pub(crate) fn path_of(bytes: &[u8]) -> WirePath {
+pub fn path_of(bytes: &[u8]) -> WirePath {
     let (path, path_b64) = text_and_bytes(bytes);
     WirePath { path: Some(path), path_b64 }
 }
@@ -173,7 +182,7 @@ impl WirePath {
 }
 
 /// Bytes as text, and in base64 if they are not UTF-8.
-pub(crate) fn text_and_bytes(bytes: &[u8]) -> (String, Option<String>) {
+pub fn text_and_bytes(bytes: &[u8]) -> (String, Option<String>) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (text.to_owned(), None),
         Err(_) => {
@@ -189,7 +198,7 @@ pub fn hex(bytes: &[u8]) -> String {
 }
 
 /// The 32 bytes of 64 hex digits.
-pub(crate) fn unhex(text: &str) -> Option<[u8; 32]> {
+pub fn unhex(text: &str) -> Option<[u8; 32]> {
     hex::FromHex::from_hex(text).ok()
 }
 
@@ -200,12 +209,12 @@ pub fn time(micros: i64) -> String {
 }
 
 /// As [`time`], for a time of the ledger.
-pub(crate) fn time_of(time_us: u64) -> String {
+pub fn time_of(time_us: u64) -> String {
     time(i64::try_from(time_us).unwrap_or(i64::MAX))
 }
 
 /// The present time as the ledger has times: microseconds since 1970.
-pub(crate) fn now_us() -> u64 {
+pub fn now_us() -> u64 {
     jiff::Timestamp::now().as_microsecond().max(0).unsigned_abs()
 }
 
@@ -257,13 +266,13 @@ pub struct BucketStatus {
     pub importing: Option<Importing>,
     /// What this machine keeps of it. Absent if that cannot be read. Only the status has this and the following fields.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) versions: Option<VersionsState>,
+    pub versions: Option<VersionsState>,
     /// Its last snapshot. Absent if it has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) snapshot: Option<Snapshot>,
+    pub snapshot: Option<Snapshot>,
     /// The large files that are being hashed. Later changes become final after that. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) hashing: Vec<WirePath>,
+    pub hashing: Vec<WirePath>,
 }
 
 /// `wizefs list`.
@@ -275,16 +284,16 @@ pub struct Buckets {
     pub buckets: Vec<BucketStatus>,
     /// As in the status; absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_recording: Vec<NotRecording>,
+    pub not_recording: Vec<NotRecording>,
     /// What imports without a client have left out since the node started; absent if nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_imported: Vec<NotImported>,
+    pub not_imported: Vec<NotImported>,
     /// Adopted folders that are mounted at another place; absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) mounted_elsewhere: Vec<MountedElsewhere>,
+    pub mounted_elsewhere: Vec<MountedElsewhere>,
     /// The names under which the interface shows buckets; absent if there is none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) labels: BTreeMap<BucketName, String>,
+    pub labels: BTreeMap<BucketName, String>,
 }
 
 /// What close and fsync wait for; see docs/SEMANTICS.md.
@@ -303,7 +312,7 @@ pub enum Durability {
 /// The part of the system that asks for a mount at each boot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum WantedBy {
+pub enum WantedBy {
     Fstab,
     Unit,
 }
@@ -338,12 +347,12 @@ pub struct MountRequest {
 
 impl MountRequest {
     /// Whether it says where the bucket is to be mounted.
-    pub(crate) fn has_place(&self) -> bool {
+    pub fn has_place(&self) -> bool {
         self.mountpoint.is_some() || self.in_place
     }
 
     /// Whether it has failed because its backing or its passfile is not there yet.
-    pub(crate) fn awaits_disk(&self, error: &Error) -> bool {
+    pub fn awaits_disk(&self, error: &Error) -> bool {
         match error.kind {
             Kind::Passphrase => self.passfile.as_ref().is_some_and(|file| !file.exists()),
             kind => kind == Kind::FileMissing,
@@ -376,13 +385,13 @@ pub struct Mounted {
     pub bypassing: Vec<String>,
     /// Whether root cannot use the folder that the mount covers, because `/etc/fuse.conf` lacks `user_allow_other`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) keeps_root_out: bool,
+    pub keeps_root_out: bool,
     /// The moment, for a mount of the past.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) moment: Option<Moment>,
+    pub moment: Option<Moment>,
     /// Of an adopted folder that is mounted elsewhere: its own path, in which changes are not recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) own_path: Option<String>,
+    pub own_path: Option<String>,
 }
 
 /// The reply to an unmount.
@@ -540,16 +549,16 @@ pub struct Synced {
     pub hashing: Vec<String>,
     /// As in the status. What programs have changed in these buckets is not final. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_recording: Vec<NotRecording>,
+    pub not_recording: Vec<NotRecording>,
     /// The buckets with contents that should be kept, and are not. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) not_kept: Vec<NotKept>,
+    pub not_kept: Vec<NotKept>,
     /// What was dropped for room since the last `sync`. Absent if nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) dropped: Vec<DroppedIn>,
+    pub dropped: Vec<DroppedIn>,
     /// The snapshots that contain everything done so far. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) snapshots: Vec<Snapshot>,
+    pub snapshots: Vec<Snapshot>,
 }
 
 /// `wizefs compact ORIGIN`.
@@ -566,6 +575,25 @@ pub struct Compacted {
     pub bytes_before: u64,
     /// Size of the archive now, in bytes.
     pub bytes: u64,
+}
+
+impl Synced {
+    /// Fail with [`Kind::Busy`] if files are still being written or hashed.
+    pub fn check_complete(&self) -> Result<(), Error> {
+        for (what, files) in [("written", &self.open_writers), ("hashed", &self.hashing)] {
+            if !files.is_empty() {
+                return Err(Error::new(Kind::Busy, format!("still being {what}: {}", files.join(", "))));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Entry {
+    /// Remove the hashes, from which a short content can be guessed.
+    pub fn hide_content(&mut self) {
+        (self.blake3, self.sha256) = (None, None);
+    }
 }
 
 #[cfg(test)]

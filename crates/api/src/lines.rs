@@ -1,7 +1,7 @@
 //! Replies of unknown length: JSON lines, or one document, which a worker thread produces while the client reads.
 
-use crate::api::{ErrorBody, Progress, Working};
 use crate::error::{Error, Kind, Result};
+use crate::{ErrorBody, Progress, Working};
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -16,11 +16,10 @@ use tokio::sync::{Semaphore, oneshot};
 const BATCH_BYTES: usize = 16 * 1024;
 /// ... or when the oldest has waited this long and another one arrives.
 const BATCH_TIME: Duration = Duration::from_millis(50);
-
 /// The shortest time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 /// The media type of [`mixed`].
-pub(crate) const MIXED: &str = "application/octet-stream";
+pub const MIXED: &str = "application/octet-stream";
 
 /// The most streamed replies at once, because each needs a worker thread while its client reads.
 static STREAMS: Semaphore = Semaphore::const_new(128);
@@ -29,7 +28,7 @@ static STREAMS: Semaphore = Semaphore::const_new(128);
 type Work = Box<dyn FnOnce(&mut Lines) -> Result<()> + Send>;
 
 /// Where a worker writes its lines. `Break` means that the client is gone and the work should stop.
-pub(crate) struct Lines {
+pub struct Lines {
     sender: Sender<Result<Bytes>>,
     batch: Vec<u8>,
     sent: Instant,
@@ -37,7 +36,7 @@ pub(crate) struct Lines {
 
 impl Lines {
     /// Add a line.
-    pub(crate) fn line(&mut self, value: &impl Serialize) -> ControlFlow<()> {
+    pub fn line(&mut self, value: &impl Serialize) -> ControlFlow<()> {
         if serde_json::to_writer(&mut self.batch, value).is_err() {
             return ControlFlow::Break(());
         }
@@ -50,12 +49,12 @@ impl Lines {
     }
 
     /// Whether the client is still there, for work that has not found anything for a while.
-    pub(crate) fn are_read(&self) -> ControlFlow<()> {
+    pub fn are_read(&self) -> ControlFlow<()> {
         if self.sender.is_closed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     }
 
     /// Send the lines so far, for example before waiting for more.
-    pub(crate) fn flush(&mut self) -> ControlFlow<()> {
+    pub fn flush(&mut self) -> ControlFlow<()> {
         self.sent = Instant::now();
         if self.batch.is_empty() {
             return self.are_read();
@@ -80,12 +79,12 @@ impl std::io::Write for Lines {
 }
 
 /// Reply with the lines that `work` writes on a worker thread. A failure becomes the last line.
-pub(crate) fn lines(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+pub fn lines(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
     with_last_line("application/x-ndjson", Box::new(work))
 }
 
 /// As [`lines`], but a line may announce bytes that follow it.
-pub(crate) fn mixed(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+pub fn mixed(work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
     with_last_line(MIXED, Box::new(work))
 }
 
@@ -101,10 +100,10 @@ fn with_last_line(kind: &'static str, work: Work) -> Response {
 }
 
 /// Gets the progress of long work, and may stop it.
-pub(crate) type Watch<'a> = &'a dyn Fn(Progress) -> ControlFlow<()>;
+pub type Watch<'a> = &'a dyn Fn(Progress) -> ControlFlow<()>;
 
 /// Reply with lines of [`Working`]. A failure before the first line gets its HTTP status, and a later one becomes the last line.
-pub(crate) async fn working<T: Serialize>(work: impl FnOnce(Watch<'_>) -> Result<T> + Send + 'static) -> Response {
+pub async fn working<T: Serialize>(work: impl FnOnce(Watch<'_>) -> Result<T> + Send + 'static) -> Response {
     let (early, early_failure) = oneshot::channel();
     let reply = lines(move |lines| {
         let state = RefCell::new((lines, Some(early)));
@@ -128,7 +127,7 @@ pub(crate) async fn working<T: Serialize>(work: impl FnOnce(Watch<'_>) -> Result
 }
 
 /// Reply with one JSON document, which a worker thread writes piece by piece. A failure cuts it off.
-pub(crate) fn document(work: impl FnOnce(&mut Lines) -> serde_json::Result<()> + Send + 'static) -> Response {
+pub fn document(work: impl FnOnce(&mut Lines) -> serde_json::Result<()> + Send + 'static) -> Response {
     let work = |lines: &mut Lines| match work(lines) {
         Err(error) if !error.is_io() => Err(Error::new(Kind::LedgerDamaged, error.to_string())),
         _ => Ok(()),
@@ -137,7 +136,7 @@ pub(crate) fn document(work: impl FnOnce(&mut Lines) -> serde_json::Result<()> +
 }
 
 /// Reply with the bytes that `work` writes on a worker thread. A failure cuts them off.
-pub(crate) fn streamed(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
+pub fn streamed(kind: &'static str, work: impl FnOnce(&mut Lines) -> Result<()> + Send + 'static) -> Response {
     start(kind, Box::new(work))
 }
 

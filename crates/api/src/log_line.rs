@@ -1,6 +1,6 @@
 //! A transaction of the ledger as a line of the log.
 
-use crate::api::{
+use crate::{
     BlockEvent, EXPORT_KEY, HOLD_KEY, LogLine, NOTE_KEY, NoteRecord, Receiver, TxStatus, V, WHO_KEY, WirePath, hex,
     text_and_bytes, time, time_key_parts,
 };
@@ -12,7 +12,7 @@ use wizefs_ledger::{
 };
 
 /// The head of a block.
-pub(crate) fn head(block: &Block) -> BlockEvent {
+pub fn head(block: &Block) -> BlockEvent {
     let header = &block.header;
     BlockEvent {
         v: V,
@@ -25,7 +25,7 @@ pub(crate) fn head(block: &Block) -> BlockEvent {
 }
 
 /// The bucket that a transaction is about.
-pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
+pub fn bucket_id(logged: &Logged) -> Option<BucketId> {
     match &logged.transaction.as_ref()?.envelope {
         Envelope::Authored(Authored { body, .. }) => Some(match body {
             Body::CreateBucket { .. } => logged.txid,
@@ -42,20 +42,20 @@ pub(crate) fn bucket_id(logged: &Logged) -> Option<BucketId> {
 }
 
 /// The line of a transaction that is not looked up in the log, so its place there is missing.
-pub(crate) fn of_transaction(transaction: &Transaction) -> LogLine {
+pub fn of_transaction(transaction: &Transaction) -> LogLine {
     let time_us = transaction.time_us().unwrap_or_default();
     let txid = Default::default();
     line(&Logged { txid, index: None, block: None, time_us, transaction: Some(transaction.clone()) }, None)
 }
 
 /// The same line without paths, hashes and texts.
-pub(crate) fn without_names(line: LogLine) -> LogLine {
+pub fn without_names(line: LogLine) -> LogLine {
     let path = WirePath::default();
     LogLine { path, from: None, from_b64: None, target: None, blake3: None, sha256: None, ..line }
 }
 
 /// The line of a transaction in the bucket of that name.
-pub(crate) fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
+pub fn line(logged: &Logged, bucket: Option<String>) -> LogLine {
     let mut line = LogLine {
         v: V,
         index: logged.index,
@@ -140,7 +140,7 @@ fn fill_action(line: &mut LogLine, action: &Action) {
         Action::Stake(StakeOp::Back) => "stake-back",
         Action::Stake(StakeOp::Fetch) => "stake-fetch",
         Action::Stake(StakeOp::Evidence(double)) => {
-            line.target = Some(super::hex(&double.key));
+            line.target = Some(crate::hex(&double.key));
             "slash"
         }
         Action::Stake(StakeOp::Allowance(bytes)) => {
@@ -176,8 +176,8 @@ fn fill_pair(line: &mut LogLine, pair: &Pair) {
         "forget".clone_into(&mut line.op);
     } else if key.starts_with(records::EXCLUDE) {
         "exclude".clone_into(&mut line.op);
-        let record = super::whole_value(pair).and_then(|value| serde_json::from_slice(value).ok());
-        line.target = record.filter(|it: &super::ExclusionsRecord| it.sealed.is_none()).map(|it| it.patterns.join(" "));
+        let record = crate::whole_value(pair).and_then(|value| serde_json::from_slice(value).ok());
+        line.target = record.filter(|it: &crate::ExclusionsRecord| it.sealed.is_none()).map(|it| it.patterns.join(" "));
     } else if key.starts_with(records::VERSIONS) {
         "versions".clone_into(&mut line.op);
     } else if key.starts_with(EXPORT_KEY) {
@@ -213,7 +213,7 @@ fn fill_file(line: &mut LogLine, file: &FileBody) {
     }
 }
 
-pub(crate) fn operation_name(op: &FileOp) -> &'static str {
+pub fn operation_name(op: &FileOp) -> &'static str {
     match op {
         FileOp::Put(_) => "put",
         FileOp::Accept(_) => "accept",
@@ -257,7 +257,7 @@ fn fill_put(line: &mut LogLine, op: &str, put: &Put) {
     }
 }
 
-pub(crate) fn cause_name(cause: Cause) -> &'static str {
+pub fn cause_name(cause: Cause) -> &'static str {
     match cause {
         Cause::Mount => "mount",
         Cause::Put => "put",

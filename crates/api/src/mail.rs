@@ -1,7 +1,7 @@
 //! Types for contacts, messages and boxes: `contact`, `share`, `open`, `chat`, `box`.
 
-use super::{Call, CallState, Passphrase};
 use crate::name::BucketName;
+use crate::{Call, CallState, Passphrase};
 use serde::{Deserialize, Serialize};
 
 /// What wizefs keeps in a bucket that it made by itself.
@@ -74,7 +74,7 @@ pub struct Contacts {
     pub contacts: Vec<Contact>,
     /// Why contacts that cannot be read are left out.
     #[serde(default)]
-    pub(crate) problems: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// A contact that was added or removed.
@@ -114,9 +114,9 @@ pub struct NewMessage {
     #[schema(value_type = Option<String>)]
     pub passphrase: Option<Passphrase>,
     /// A step of a call, instead of text and files.
-    pub(crate) call: Option<Call>,
+    pub call: Option<Call>,
     /// For an answer or an end: the id of the offer.
-    pub(crate) re: Option<String>,
+    pub re: Option<String>,
 }
 
 /// How far a message has come.
@@ -190,10 +190,10 @@ pub struct Message {
     pub sealed: Option<FileAt>,
     /// Only if it is a step of a call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) call: Option<Call>,
+    pub call: Option<Call>,
     /// Only for an offer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) call_state: Option<CallState>,
+    pub call_state: Option<CallState>,
 }
 
 /// Messages, oldest first.
@@ -207,13 +207,13 @@ pub struct Messages {
     pub problems: Vec<String>,
     /// Only for a conversation: its folder. Recordings are stored there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) folder: Option<FileAt>,
+    pub folder: Option<FileAt>,
 }
 
 impl Messages {
     /// These messages, without problems.
     pub fn of(messages: Vec<Message>) -> Messages {
-        Messages { v: super::V, messages, problems: Vec::new(), folder: None }
+        Messages { v: crate::V, messages, problems: Vec::new(), folder: None }
     }
 }
 

@@ -41,19 +41,19 @@ impl BucketName {
     }
 
     /// Whether it can be a part of a host name, and so the name of a site.
-    pub(crate) fn is_host_name(&self) -> bool {
+    pub fn is_host_name(&self) -> bool {
         let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
         self.0.len() <= 63 && !self.0.ends_with('-') && self.0.bytes().all(is_plain)
     }
 }
 
 /// Whether a part of a path stays out of published sites: names that begin with a dot are notes of programs.
-pub(crate) fn is_left_out(part: &[u8]) -> bool {
+pub fn is_left_out(part: &[u8]) -> bool {
     part.starts_with(b".") && part != b".well-known"
 }
 
 /// A name as people compare it: without capitals and accents, and the same whether a Mac or another system wrote it.
-pub(crate) fn folded(name: &str) -> String {
+pub fn folded(name: &str) -> String {
     if name.is_ascii() {
         return name.to_ascii_lowercase();
     }
@@ -100,7 +100,7 @@ pub enum BucketKind {
 
 impl BucketKind {
     /// The kind that follows from the name: `NAME.zip` is lz, `_NAME.zip` is zip, and everything else is loopback.
-    pub(crate) fn of_name(name: &BucketName) -> BucketKind {
+    pub fn of_name(name: &BucketName) -> BucketKind {
         match (name.as_str().ends_with(".zip"), name.as_str().starts_with('_')) {
             (false, _) => BucketKind::Loopback,
             (true, true) => BucketKind::Zip,
@@ -118,7 +118,7 @@ impl BucketKind {
     }
 
     /// The kind that has this number in a configuration file.
-    pub(crate) fn of_number(number: u8) -> Option<BucketKind> {
+    pub fn of_number(number: u8) -> Option<BucketKind> {
         [BucketKind::Loopback, BucketKind::Zip, BucketKind::Lz].into_iter().find(|kind| kind.number() == number)
     }
 
@@ -164,7 +164,7 @@ impl Target {
 ///
 /// # Errors
 /// [`Kind::BadPath`] names the rule that is broken.
-pub(crate) fn bucket_path(bytes: &[u8]) -> Result<BucketPath> {
+pub fn bucket_path(bytes: &[u8]) -> Result<BucketPath> {
     BucketPath::new(bytes).map_err(|problem| {
         let shown: String = escape(&String::from_utf8_lossy(bytes)).chars().take(80).collect();
         Error::new(Kind::BadPath, format!("{shown:?} is not a path in a bucket: {problem}"))
@@ -172,7 +172,7 @@ pub(crate) fn bucket_path(bytes: &[u8]) -> Result<BucketPath> {
 }
 
 /// Text that is safe to print on a terminal: control characters become escapes.
-pub(crate) fn escape(text: &str) -> String {
+pub fn escape(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
@@ -188,7 +188,7 @@ pub(crate) fn escape(text: &str) -> String {
 }
 
 /// Text as one word of a shell command, quoted unless it is plain. It is safe to paste, even if somebody else chose the text.
-pub(crate) fn pasted(word: impl AsRef<OsStr>) -> String {
+pub fn pasted(word: impl AsRef<OsStr>) -> String {
     let text = word.as_ref().to_string_lossy();
     let is_plain = |c: char| c.is_alphanumeric() || "/._-+,:@%=".contains(c);
     match !text.is_empty() && text.chars().all(is_plain) {
@@ -198,7 +198,7 @@ pub(crate) fn pasted(word: impl AsRef<OsStr>) -> String {
 }
 
 /// Whether a path is in a folder, at any depth.
-pub(crate) fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
+pub fn is_below(path: &BucketPath, folder: &BucketPath) -> bool {
     folder.is_root() || path.as_bytes().strip_prefix(folder.as_bytes()).is_some_and(|rest| rest.starts_with(b"/"))
 }
 

@@ -1,6 +1,6 @@
 //! Types for `invite`, `join`, `leave`, `nodes`, `hand` and `recover`.
 
-use super::LackLine;
+use crate::LackLine;
 use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 
@@ -45,7 +45,7 @@ pub struct NodeLine {
     pub wallet: String,
     /// Whether it comes and goes.
     #[serde(default)]
-    pub(crate) roaming: bool,
+    pub roaming: bool,
 }
 
 /// The present role of a node.
@@ -126,32 +126,32 @@ pub struct InviteRequest {
     /// The machine never gets a vote, for example because it is often away.
     pub wallet: bool,
     /// The machine comes and goes. It keeps copies, and has no vote while another one is always on. It does not apply to a shard.
-    pub(crate) roaming: bool,
+    pub roaming: bool,
 }
 
 /// Whether a machine comes and goes.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct RoamingRequest {
-    pub(crate) roaming: bool,
+pub struct RoamingRequest {
+    pub roaming: bool,
 }
 
 /// Where a node can be reached.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct AddressRequest {
+pub struct AddressRequest {
     /// HOST or HOST:PORT.
-    pub(crate) at: String,
+    pub at: String,
 }
 
 /// The reply to [`AddressRequest`].
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct AddressReply {
+pub struct AddressReply {
     /// The nodes.
     #[serde(flatten)]
-    pub(crate) list: NodeList,
+    pub list: NodeList,
     /// Why the node was not reached at that address. Absent if it was, or if it is this node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) problem: Option<String>,
+    pub problem: Option<String>,
 }
 
 /// A request to join the chain of another machine.
@@ -221,12 +221,12 @@ pub struct Handed {
     pub missing: u64,
     /// The first paths that it lacks. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) lacking: Vec<LackLine>,
+    pub lacking: Vec<LackLine>,
     /// Which later changes were undone to reach a snapshot, and which rights differ. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(with = "crate::warning::messages")]
     #[schema(value_type = Vec<String>)]
-    pub(crate) warnings: Vec<Warning>,
+    pub warnings: Vec<Warning>,
 }
 
 /// `wizefs repair`.
@@ -237,19 +237,19 @@ pub struct Repaired {
     /// The bucket.
     pub bucket: crate::name::BucketName,
     /// The files that were damaged or missing, and have the recorded content again.
-    pub repaired: Vec<super::WirePath>,
+    pub repaired: Vec<crate::WirePath>,
     /// The folder with the replaced bytes that could not become versions, on the machine that has answered.
     #[serde(default)]
-    pub(crate) saved: Option<String>,
+    pub saved: Option<String>,
     /// Files that did not come through wizefs. They stay as they are.
     #[serde(default)]
-    pub(crate) foreign: Vec<super::WirePath>,
+    pub foreign: Vec<crate::WirePath>,
     /// Present if the kept contents of the bucket were damaged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) versions: Option<super::PacksChecked>,
+    pub versions: Option<crate::PacksChecked>,
     /// Entries that have other owners, permissions or attributes than before. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) inexact: Vec<super::Inexact>,
+    pub inexact: Vec<crate::Inexact>,
 }
 
 /// A request to choose how many machines must have the files of a bucket.
@@ -272,7 +272,7 @@ pub struct Copies {
     pub nodes: Vec<HolderLine>,
     /// The first paths that each of them lacks. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) lacking: Vec<LackLine>,
+    pub lacking: Vec<LackLine>,
 }
 
 /// A machine that must have the files of a bucket.

@@ -1,6 +1,7 @@
 //! Types for proofs: `proof`, `verify --proof`, `witness`.
 
-use super::{BucketName, WirePath};
+use crate::WirePath;
+use crate::name::BucketName;
 use crate::warning::Warning;
 use serde::{Deserialize, Serialize};
 
@@ -35,35 +36,35 @@ pub struct Proof {
     #[serde(default)]
     pub files: Vec<String>,
     /// The time of the proven transaction, by the clock of its author.
-    pub(crate) time: Option<String>,
+    pub time: Option<String>,
     /// The time of an older transaction since which the content is unchanged. `first` proves that one.
-    pub(crate) unchanged_since: Option<String>,
+    pub unchanged_since: Option<String>,
     /// How the path on the disk is known to differ from what wizefs vouches for. No content was read for this.
     #[serde(default)]
-    pub(crate) on_disk: Option<super::Difference>,
+    pub on_disk: Option<crate::Difference>,
     /// Only for a proof of the past.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) past: Option<ProvenPast>,
+    pub past: Option<ProvenPast>,
     /// Whether the proof has the statement of a witness.
     #[serde(default)]
-    pub(crate) confirmed: bool,
+    pub confirmed: bool,
     /// The witnesses that were asked in vain, and why.
     #[serde(default)]
     #[serde(with = "crate::warning::messages")]
     #[schema(value_type = Vec<String>)]
-    pub(crate) warnings: Vec<Warning>,
+    pub warnings: Vec<Warning>,
 }
 
 /// What a proof of the past is about.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ProvenPast {
+pub struct ProvenPast {
     /// The moment.
-    pub(crate) moment: super::Moment,
+    pub moment: crate::Moment,
     /// Whether the file was being written. Then the proof is about the content that it had before.
-    pub(crate) was_open: bool,
+    pub was_open: bool,
     /// Whether a snapshot has taken this content while its program was writing.
     #[serde(default)]
-    pub(crate) is_partial: bool,
+    pub is_partial: bool,
 }
 
 /// `wizefs proof --since`.
@@ -130,44 +131,44 @@ pub struct Verified {
     pub state: Option<Standing>,
     /// The result of a proof of ownership.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub token: Option<super::Ownership>,
+    pub token: Option<crate::Ownership>,
     /// 0 or 27.
     pub exit: u8,
     /// What agrees with the proof: `content`, `link`, `folder`, `absence` or `checkpoint`.
-    pub(crate) compared: &'static str,
+    pub compared: &'static str,
     /// How the change came about, as in the log. `foreign` came from outside wizefs.
-    pub(crate) cause: Option<&'static str>,
+    pub cause: Option<&'static str>,
     /// Of the times that witnesses confirm: the earliest trusted one, or else the earliest.
-    pub(crate) confirmed: Option<super::Confirmation>,
+    pub confirmed: Option<crate::Confirmation>,
     /// All those times, oldest first.
-    pub(crate) witnesses: Vec<super::Confirmation>,
+    pub witnesses: Vec<crate::Confirmation>,
     /// Only if the signer is trusted because of a stake key.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) certified: Option<CertifiedBlock>,
+    pub certified: Option<CertifiedBlock>,
     /// Only if the signer is trusted, and so is a main chain that has anchored it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) anchor: Option<super::AnchorVerdict>,
+    pub anchor: Option<crate::AnchorVerdict>,
 }
 
 /// The block that ends the log of a proof, and that more than two thirds of the stake have signed.
 #[derive(Debug, Clone, Serialize)]
-pub(crate) struct CertifiedBlock {
+pub struct CertifiedBlock {
     /// Its height.
-    pub(crate) block: u64,
+    pub block: u64,
     /// The voters have compared it with their clocks.
-    pub(crate) time: String,
+    pub time: String,
     /// The signers' share of the stake, rounded down.
-    pub(crate) percent: u8,
-    pub(crate) entry: EntryPlace,
+    pub percent: u8,
+    pub entry: EntryPlace,
     /// Of the stake key.
     #[serde(skip)]
-    pub(crate) fingerprint: String,
+    pub fingerprint: String,
 }
 
 /// Where the proven entry is, seen from a [`CertifiedBlock`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum EntryPlace {
+pub enum EntryPlace {
     In,
     Earlier,
     /// No voter has checked it.

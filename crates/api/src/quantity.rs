@@ -1,7 +1,7 @@
 //! Sizes, counts and hashes as a message has them.
 
 /// Bytes with a binary unit: `0 B`, `1.2 MiB`.
-pub(crate) fn size(bytes: u64) -> String {
+pub fn size(bytes: u64) -> String {
     const UNITS: [&str; 6] = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
     if bytes < 1024 {
         return format!("{bytes} B");
@@ -17,12 +17,12 @@ pub(crate) fn size(bytes: u64) -> String {
 }
 
 /// `1 file`, `3 files`.
-pub(crate) fn count(number: u64, word: &str) -> String {
+pub fn count(number: u64, word: &str) -> String {
     format!("{number} {word}{}", if number == 1 { "" } else { "s" })
 }
 
 /// The first 12 characters of a hash or address.
-pub(crate) fn short(text: &str) -> &str {
+pub fn short(text: &str) -> &str {
     text.get(..12).unwrap_or(text)
 }
 

@@ -1,12 +1,12 @@
 //! Random bytes and texts, for secrets and temporary names.
 
-pub(crate) fn bytes<const COUNT: usize>() -> std::io::Result<[u8; COUNT]> {
+pub fn bytes<const COUNT: usize>() -> std::io::Result<[u8; COUNT]> {
     let mut random = [0; COUNT];
     rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
     Ok(random)
 }
 
 /// 128 random bits in hex.
-pub(crate) fn text() -> std::io::Result<String> {
-    Ok(crate::api::hex(&bytes::<16>()?))
+pub fn text() -> std::io::Result<String> {
+    Ok(crate::hex(&bytes::<16>()?))
 }

@@ -1,20 +1,20 @@
 //! Types for folders whose changes are not recorded, and for what changed in them during that time.
 
-use super::{Unread, WirePath};
 use crate::name::BucketName;
+use crate::{Unread, WirePath};
 use serde::{Deserialize, Serialize};
 
 /// A bucket in which programs' changes are not recorded now.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NotRecording {
+pub struct NotRecording {
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// Why.
-    pub(crate) reason: NotRecordingReason,
+    pub reason: NotRecordingReason,
     /// The same as a sentence.
-    pub(crate) message: String,
+    pub message: String,
     /// What to try.
-    pub(crate) hint: Option<String>,
+    pub hint: Option<String>,
 }
 
 impl std::fmt::Display for NotRecording {
@@ -26,7 +26,7 @@ impl std::fmt::Display for NotRecording {
 /// Why changes are not recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum NotRecordingReason {
+pub enum NotRecordingReason {
     /// It is not mounted.
     Unmounted,
     /// The node has just started, and is about to mount it.
@@ -41,68 +41,68 @@ pub(crate) enum NotRecordingReason {
 
 /// The name under which the interface shows a bucket.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NewLabel {
+pub struct NewLabel {
     /// One line in any script. If it is empty, the name of the bucket is shown.
-    pub(crate) label: String,
+    pub label: String,
 }
 
 /// Files and folders for one zip archive.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NewArchive {
+pub struct NewArchive {
     /// Their bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// The folder that they are in.
-    pub(crate) folder: super::WirePath,
+    pub folder: crate::WirePath,
     /// Their whole paths. Without any, the archive has all that is in the folder.
     #[serde(default)]
-    pub(crate) paths: Vec<super::WirePath>,
+    pub paths: Vec<crate::WirePath>,
 }
 
 /// An adopted folder that is not mounted over itself. Only changes at its mountpoint are recorded.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct MountedElsewhere {
+pub struct MountedElsewhere {
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// The folder itself.
-    pub(crate) folder: String,
+    pub folder: String,
 }
 
 /// What an import could not read.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NotImported {
+pub struct NotImported {
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// How many paths.
-    pub(crate) count: usize,
+    pub count: usize,
     /// The first of them.
-    pub(crate) unread: Vec<Unread>,
+    pub unread: Vec<Unread>,
 }
 
 /// What differs from the ledger, for its owner to review.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Review {
+pub struct Review {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// The paths, each folder before its contents.
-    pub(crate) changes: Vec<ForeignChange>,
+    pub changes: Vec<ForeignChange>,
 }
 
 /// A path that differs from the ledger.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ForeignChange {
+pub struct ForeignChange {
     /// The path.
     #[serde(flatten)]
-    pub(crate) path: WirePath,
+    pub path: WirePath,
     /// What happened to it.
-    pub(crate) change: ChangeKind,
+    pub change: ChangeKind,
 }
 
 /// What happened to a path outside wizefs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum ChangeKind {
+pub enum ChangeKind {
     /// The ledger has nothing there.
     New,
     /// A program has changed it.
@@ -115,31 +115,31 @@ pub(crate) enum ChangeKind {
 
 /// Paths whose present state their owner accepts.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct AcceptRequest {
+pub struct AcceptRequest {
     /// The paths. If they take several requests, send the removed ones first, each folder after its contents, and the new ones last.
-    pub(crate) paths: Vec<ReviewedPath>,
+    pub paths: Vec<ReviewedPath>,
 }
 
 /// A path to accept.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct ReviewedPath {
+pub struct ReviewedPath {
     /// The path.
     #[serde(flatten)]
-    pub(crate) path: WirePath,
+    pub path: WirePath,
     /// What its owner was shown. The path is checked again, and is left if that finds something else.
     #[serde(default)]
-    pub(crate) change: Option<ChangeKind>,
+    pub change: Option<ChangeKind>,
 }
 
 /// The reply to [`AcceptRequest`].
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Accepted {
+pub struct Accepted {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// Whether all paths were accepted.
-    pub(crate) ok: bool,
+    pub ok: bool,
     /// How many were.
-    pub(crate) accepted: u64,
+    pub accepted: u64,
     /// The others, with the reasons.
-    pub(crate) left: Vec<Unread>,
+    pub left: Vec<Unread>,
 }

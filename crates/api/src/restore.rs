@@ -1,47 +1,47 @@
 //! Types for `restore`.
 
-use super::{Inexact, Moment, Progress, WirePath};
 use crate::error::{Error, Kind};
 use crate::name::{BucketName, escape, pasted};
 use crate::when::When;
+use crate::{Inexact, Moment, Progress, WirePath};
 use serde::{Deserialize, Serialize};
 use wizefs_fs::BucketPath;
 
 /// What to bring back.
 #[derive(Debug, Clone, Default, Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub(crate) struct RestoreQuery {
+pub struct RestoreQuery {
     /// WHEN. For a file, the default is its last content that is not the present one, and for a deleted folder its last state.
-    pub(crate) at: Option<String>,
+    pub at: Option<String>,
     /// For a folder, take a time as it is, even if files were being written then.
-    pub(crate) exact: bool,
+    pub exact: bool,
     /// Restore only the deleted files, each as it was last. With `at`, only those that were deleted since.
-    pub(crate) deleted: bool,
+    pub deleted: bool,
     /// With `deleted`: only the newest group. A file whose name is in use comes back beside the present one.
-    pub(crate) last: bool,
+    pub last: bool,
     /// The same for the group with this id, of which 12 digits are enough.
-    pub(crate) group: Option<String>,
+    pub group: Option<String>,
     /// Revert what the first restore after this block has written, except the paths that have changed since.
-    pub(crate) undo: Option<u64>,
+    pub undo: Option<u64>,
     /// Leave lock files and temporary files as they are.
-    pub(crate) skip_temporary: bool,
+    pub skip_temporary: bool,
     /// Restore the present file or folder from its name of that moment, even if another one had this path then.
-    pub(crate) follow: bool,
+    pub follow: bool,
     /// Also remove what was not there then.
-    pub(crate) delete: bool,
+    pub delete: bool,
     /// Restore only the paths that this account has changed, unless others have saved them since.
-    pub(crate) by: Option<String>,
+    pub by: Option<String>,
     /// Replace bytes that are not kept, and skip what cannot be brought back.
-    pub(crate) force: bool,
+    pub force: bool,
     /// The `plan_id` of a dry run. The restore refuses if it would change other paths, or give up other files.
-    pub(crate) plan_id: Option<String>,
+    pub plan_id: Option<String>,
     /// Only say what would happen.
-    pub(crate) dry_run: bool,
+    pub dry_run: bool,
 }
 
 impl RestoreQuery {
     /// Refuse fields that exclude each other, and add those that others imply.
-    pub(crate) fn checked(self) -> Result<RestoreQuery, Error> {
+    pub fn checked(self) -> Result<RestoreQuery, Error> {
         let is_id =
             |digits: &String| (12..=64).contains(&digits.len()) && digits.bytes().all(|it| it.is_ascii_hexdigit());
         let problem = if self.deleted && self.by.is_some() {
@@ -63,30 +63,30 @@ impl RestoreQuery {
 /// The optional body of a restore of deleted files.
 #[derive(Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct ChosenFiles {
+pub struct ChosenFiles {
     /// Restore only these. They are paths in the bucket.
-    pub(crate) paths: Vec<WirePath>,
+    pub paths: Vec<WirePath>,
 }
 
 /// A path that `restore` has left as it is.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Skipped {
+pub struct Skipped {
     /// The path.
     #[serde(flatten)]
-    pub(crate) path: WirePath,
+    pub path: WirePath,
     /// The name of the error kind, such as `not-kept` or `busy`.
-    pub(crate) kind: String,
+    pub kind: String,
     /// Why, as a sentence.
-    pub(crate) problem: String,
+    pub problem: String,
 }
 
 impl Skipped {
-    pub(crate) fn new(path: &BucketPath, error: &Error) -> Skipped {
+    pub fn new(path: &BucketPath, error: &Error) -> Skipped {
         Skipped { path: path.into(), kind: error.kind.name().to_owned(), problem: error.message.clone() }
     }
 
     /// Of several problems, the one with the lowest rank gives the exit code.
-    pub(crate) fn rank(kind: Kind) -> usize {
+    pub fn rank(kind: Kind) -> usize {
         let order = [Kind::Damaged, Kind::NotKept, Kind::Busy, Kind::FileExists];
         order.iter().position(|first| *first == kind).unwrap_or(order.len())
     }
@@ -94,91 +94,91 @@ impl Skipped {
 
 /// `wizefs restore`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Restored {
+pub struct Restored {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// The block of `moment`.
-    pub(crate) block: u64,
+    pub block: u64,
     /// The moment that was brought back.
-    pub(crate) moment: Moment,
+    pub moment: Moment,
     /// The number of files and links that were brought back.
-    pub(crate) restored: u64,
+    pub restored: u64,
     /// The number of those that were removed.
-    pub(crate) removed: u64,
+    pub removed: u64,
     /// The number of folders that were made, removed or given their mode.
-    pub(crate) folders: u64,
+    pub folders: u64,
     /// The number of newer files, links and folders that stay, because `delete` was not given.
-    pub(crate) newer: u64,
+    pub newer: u64,
     /// The number of pipes, sockets and devices that stay. No snapshot says that they were there then.
     #[serde(default)]
-    pub(crate) special: u64,
+    pub special: u64,
     /// The number of excluded files and folders that were left alone.
     #[serde(default)]
-    pub(crate) excluded: u64,
+    pub excluded: u64,
     /// With `by` or `undo`: the paths that stay, because they have changed since. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) of_others: Vec<WirePath>,
+    pub of_others: Vec<WirePath>,
     /// The new paths of the deleted files whose names are in use. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) beside: Vec<WirePath>,
+    pub beside: Vec<WirePath>,
     /// With `by`: the account that has restored, which is the `by` of an undo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) undo_by: Option<String>,
+    pub undo_by: Option<String>,
     /// The number of files whose bytes were given up, because `force` was given. An undo does not bring them back.
-    pub(crate) lost: u64,
+    pub lost: u64,
     /// Those files. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) lost_paths: Vec<WirePath>,
+    pub lost_paths: Vec<WirePath>,
     /// What is not as it was then. Unless this is empty, the restore has failed.
-    pub(crate) skipped: Vec<Skipped>,
+    pub skipped: Vec<Skipped>,
     /// Files that were being written then. They get an earlier or an unfinished content.
-    pub(crate) were_open: Vec<WirePath>,
+    pub were_open: Vec<WirePath>,
     /// The files that come back with a foreign or damaged content.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) foreign: Vec<WirePath>,
+    pub foreign: Vec<WirePath>,
     /// Entries that have other owners, permissions or attributes than then. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) inexact: Vec<Inexact>,
+    pub inexact: Vec<Inexact>,
     /// Database journals that are not restored with their databases. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) journals: Vec<WirePath>,
+    pub journals: Vec<WirePath>,
     /// Present entries that get an earlier owner, group or ACL, or a wider mode. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) other_access: Vec<WirePath>,
+    pub other_access: Vec<WirePath>,
     /// Whether the files of an encrypted bucket were sent decrypted. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) decrypted: bool,
+    pub decrypted: bool,
     /// Whether a folder was restored.
     #[serde(default)]
-    pub(crate) is_folder: bool,
+    pub is_folder: bool,
     /// The path that the file or folder had then, if that was another one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) former_path: Option<WirePath>,
+    pub former_path: Option<WirePath>,
     /// If the path was that of another file or folder then: where the present one was. Absent if not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) other_path: Option<WirePath>,
+    pub other_path: Option<WirePath>,
     /// Whether the changes are not final yet. Absent if they are.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) is_pending: bool,
+    pub is_pending: bool,
     /// The block before the restore. As `undo`, it reverts this one; as `at` with `delete`, all changes since. Null if nothing was changed.
     /// If earlier changes were pending, it is a time in milliseconds, and only for `undo`.
-    pub(crate) undo: Option<u64>,
+    pub undo: Option<u64>,
     /// The path to restore for that. It is a folder above the restored path, if that had to be made.
-    pub(crate) undo_path: WirePath,
+    pub undo_path: WirePath,
     /// The number of paths that an undo cannot leave as they were before, because they were not recorded, or not kept.
-    pub(crate) not_undone: u64,
+    pub not_undone: u64,
     /// Whether nothing was changed, because of `dry_run`.
-    pub(crate) dry_run: bool,
+    pub dry_run: bool,
     /// Of a dry run: a hash of the paths that would be changed or given up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) plan_id: Option<String>,
+    pub plan_id: Option<String>,
 }
 
 /// Where a restore has begun. Its changes are recorded with that, as one number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Beginning {
+pub enum Beginning {
     Block(u64),
     /// Several restores may follow one block while nothing becomes final.
     Time(jiff::Timestamp),
@@ -188,7 +188,7 @@ impl Beginning {
     /// A number with twelve or more digits is a time, and a shorter one is a block.
     const FIRST_TIME: u64 = 100_000_000_000;
 
-    pub(crate) fn of(mark: u64) -> Beginning {
+    pub fn of(mark: u64) -> Beginning {
         match jiff::Timestamp::from_millisecond(mark.cast_signed()) {
             Ok(time) if mark >= Beginning::FIRST_TIME => Beginning::Time(time),
             _ => Beginning::Block(mark),
@@ -196,18 +196,18 @@ impl Beginning {
     }
 
     /// Of a restore that begins now.
-    pub(crate) fn after(present: &Moment) -> Beginning {
-        if present.is_pending { Beginning::of(super::now_us() / 1000) } else { Beginning::Block(present.block) }
+    pub fn after(present: &Moment) -> Beginning {
+        if present.is_pending { Beginning::of(crate::now_us() / 1000) } else { Beginning::Block(present.block) }
     }
 
-    pub(crate) fn mark(self) -> u64 {
+    pub fn mark(self) -> u64 {
         match self {
             Beginning::Block(height) => height,
             Beginning::Time(time) => time.as_millisecond().cast_unsigned(),
         }
     }
 
-    pub(crate) fn when(self) -> When {
+    pub fn when(self) -> When {
         match self {
             Beginning::Block(height) => When::Block(height),
             Beginning::Time(time) => When::Time(time),
@@ -215,7 +215,7 @@ impl Beginning {
     }
 
     /// Whether an undo with this beginning may mean the restore with a mark. A block means any later one.
-    pub(crate) fn means(self, mark: u64) -> bool {
+    pub fn means(self, mark: u64) -> bool {
         match self {
             Beginning::Block(height) => mark >= height,
             Beginning::Time(_) => mark == self.mark(),
@@ -234,12 +234,12 @@ impl std::fmt::Display for Beginning {
 
 impl Restored {
     /// The number of paths that it changes.
-    pub(crate) fn changes(&self) -> u64 {
+    pub fn changes(&self) -> u64 {
         self.restored + self.removed + self.folders
     }
 
     /// The command that undoes the changes, as a hint.
-    pub(crate) fn undo_hint(&self) -> Option<String> {
+    pub fn undo_hint(&self) -> Option<String> {
         let command = undo_command(&self.bucket, &self.undo_path.bytes(), self.undo?);
         let aim = if self.not_undone == 0 { "to undo this" } else { "to go back to what was recorded before" };
         Some(format!("{aim}: {command}"))
@@ -247,7 +247,7 @@ impl Restored {
 }
 
 /// The command that undoes the restore of a path after a block, as a shell takes it.
-pub(crate) fn undo_command(bucket: &BucketName, path: &[u8], block: u64) -> String {
+pub fn undo_command(bucket: &BucketName, path: &[u8], block: u64) -> String {
     let mut target = [bucket.as_str().as_bytes(), path].join(&b'/');
     target.truncate(target.len() - usize::from(path.is_empty()));
     let target = match String::from_utf8(target) {
@@ -263,17 +263,17 @@ pub(crate) fn undo_command(bucket: &BucketName, path: &[u8], block: u64) -> Stri
 
 /// What a restore is about to do.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct RestorePlan {
+pub struct RestorePlan {
     /// The number of bytes to write.
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// The result if every step works. Its `undo` also holds if the restore is interrupted.
-    pub(crate) result: Restored,
+    pub result: Restored,
 }
 
 /// A line of the reply to a restore.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(untagged)]
-pub(crate) enum RestoreLine {
+pub enum RestoreLine {
     /// How far it is.
     Progress {
         /// What was read so far. From the line with the plan on: what was written.
@@ -289,23 +289,23 @@ pub(crate) enum RestoreLine {
 /// Which tree to send.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub(crate) struct TreeQuery {
+pub struct TreeQuery {
     /// WHEN. For a file, the default is its last content that is not the present one.
-    pub(crate) at: Option<String>,
+    pub at: Option<String>,
     /// For a folder, take a time as it is, even if files were being written then.
-    pub(crate) exact: bool,
+    pub exact: bool,
     /// Send hard links without their bytes, and also pipes and devices.
-    pub(crate) links: bool,
+    pub links: bool,
     /// Leave out files whose content is not kept, instead of refusing the tree.
-    pub(crate) force: bool,
+    pub force: bool,
     /// Send the entries without their bytes.
-    pub(crate) dry_run: bool,
+    pub dry_run: bool,
 }
 
 /// A line of the stream of a tree.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
-pub(crate) enum TreeLine {
+pub enum TreeLine {
     /// The first line, with the size of all files.
     Start {
         moment: Moment,
@@ -331,7 +331,7 @@ pub(crate) enum TreeLine {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum TreeKind {
+pub enum TreeKind {
     File,
     Symlink,
     Directory,
@@ -343,27 +343,27 @@ pub(crate) enum TreeKind {
 
 /// A file, link or folder in the stream of a tree.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct TreeEntry {
+pub struct TreeEntry {
     /// Its path below the wanted folder, which itself has the empty path. A wanted file has its name.
     #[serde(flatten)]
-    pub(crate) path: WirePath,
-    pub(crate) kind: TreeKind,
+    pub path: WirePath,
+    pub kind: TreeKind,
     /// The number of bytes of a file, or of the target of a link.
-    pub(crate) size: u64,
+    pub size: u64,
     /// Where a link points.
-    pub(crate) target: Option<WirePath>,
+    pub target: Option<WirePath>,
     /// Permission bits.
-    pub(crate) mode: u32,
+    pub mode: u32,
     /// Owner and group; null for a folder that no snapshot has.
-    pub(crate) owner: Option<(u32, u32)>,
+    pub owner: Option<(u32, u32)>,
     /// Modification time in nanoseconds since 1970; null for a folder that no snapshot has.
-    pub(crate) mtime_ns: Option<i64>,
+    pub mtime_ns: Option<i64>,
     /// Whether its content did not come through wizefs.
-    pub(crate) is_foreign: bool,
+    pub is_foreign: bool,
     /// The names and values of its ACLs and other extended attributes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) xattrs: Vec<(Vec<u8>, Vec<u8>)>,
+    pub xattrs: Vec<(Vec<u8>, Vec<u8>)>,
     /// Of a pipe or a device: the `S_IFMT` bits, and the device number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) special: Option<(u32, u64)>,
+    pub special: Option<(u32, u64)>,
 }

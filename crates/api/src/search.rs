@@ -1,6 +1,6 @@
 //! Types for `search`.
 
-use super::WirePath;
+use crate::WirePath;
 use serde::{Deserialize, Serialize};
 
 /// A file that matches a search; a line of the reply to `/v1/search`.

@@ -1,6 +1,6 @@
 //! Types for sessions of browsers.
 
-use super::WirePath;
+use crate::WirePath;
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
@@ -51,7 +51,7 @@ pub struct DownloadRequest {
     pub path: WirePath,
     /// WHEN: fetch it as it was then.
     #[serde(default)]
-    pub(crate) at: Option<String>,
+    pub at: Option<String>,
 }
 
 /// Where the file can be fetched once, within a minute.
@@ -65,9 +65,9 @@ pub struct DownloadAddress {
 
 /// A download that has not failed.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
-pub(crate) struct DownloadState {
+pub struct DownloadState {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// Whether it is still being sent. Null if it has not begun, or is forgotten.
-    pub(crate) running: Option<bool>,
+    pub running: Option<bool>,
 }

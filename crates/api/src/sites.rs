@@ -98,5 +98,5 @@ pub struct Published {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(with = "crate::warning::messages")]
     #[schema(value_type = Vec<String>)]
-    pub(crate) warnings: Vec<Warning>,
+    pub warnings: Vec<Warning>,
 }

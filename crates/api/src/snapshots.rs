@@ -1,33 +1,33 @@
 //! Types for snapshots.
 
-use super::WirePath;
+use crate::WirePath;
 use crate::name::BucketName;
 use serde::{Deserialize, Serialize};
 
 /// A position in the log whose tree existed at one instant.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Snapshot {
+pub struct Snapshot {
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// The transaction of its record, which is also its WHEN.
-    pub(crate) at: String,
+    pub at: String,
     /// Its instant.
-    pub(crate) time: String,
+    pub time: String,
     /// The first 100 files that could not be captured.
-    pub(crate) unsure: Vec<WirePath>,
+    pub unsure: Vec<WirePath>,
     /// Whether it lacks owners, ACLs and links, because the packs had no room for them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) lacks_metadata: bool,
+    pub lacks_metadata: bool,
 }
 
 impl Snapshot {
     /// The beginning of `at`, for people.
-    pub(crate) fn short(&self) -> &str {
+    pub fn short(&self) -> &str {
         self.at.get(..12).unwrap_or(&self.at)
     }
 
     /// What it lacks, as a sentence.
-    pub(crate) fn flaw(&self) -> Option<String> {
+    pub fn flaw(&self) -> Option<String> {
         let paths: Vec<String> = self.unsure.iter().map(|path| path.text().to_owned()).collect();
         let bucket = &self.bucket;
         if !paths.is_empty() {
@@ -42,19 +42,19 @@ impl Snapshot {
 
 /// An entry that has not got all its metadata back.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Inexact {
+pub struct Inexact {
     /// The path.
     #[serde(flatten)]
-    pub(crate) path: WirePath,
+    pub path: WirePath,
     /// What differs, and why.
-    pub(crate) problem: String,
+    pub problem: String,
 }
 
 impl Inexact {
-    pub(crate) const TIME: &str = "a different modification time, because it cannot be set";
+    pub const TIME: &str = "a different modification time, because it cannot be set";
 
     /// What could not be set, if anything.
-    pub(crate) fn problem_of(applied: wizefs_fs::Applied) -> Option<&'static str> {
+    pub fn problem_of(applied: wizefs_fs::Applied) -> Option<&'static str> {
         if applied.is_closed {
             Some("fewer permissions, because the group or the ACL cannot be set here")
         } else if applied.lacks_owner || applied.lacks_group {

@@ -5,121 +5,121 @@ use serde::{Deserialize, Serialize};
 
 /// `wizefs stake`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct StakeReply {
+pub struct StakeReply {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// Whether the machines vote by stake.
-    pub(crate) is_staked: bool,
+    pub is_staked: bool,
     /// The one line of policy that checks all proofs. Null before the switch.
-    pub(crate) key: Option<String>,
+    pub key: Option<String>,
     /// The bytes that each machine may add to the log in a day under stake.
-    pub(crate) allowance: u64,
+    pub allowance: u64,
     /// How many voters may fail or lie, whichever they are.
-    pub(crate) may_fail: usize,
+    pub may_fail: usize,
     /// Whether the voters that are reachable can make a block final. True before the switch.
-    pub(crate) has_quorum: bool,
+    pub has_quorum: bool,
     /// Whether this machine does not use its vote, because its root folder is a copy.
-    pub(crate) abstains: bool,
+    pub abstains: bool,
     /// The copies on this machine that no longer follow their homes.
-    pub(crate) frozen: Vec<BucketName>,
+    pub frozen: Vec<BucketName>,
     /// The coins of this machine that are not locked.
-    pub(crate) coins: u64,
+    pub coins: u64,
     /// The chain's nodes by number.
-    pub(crate) nodes: Vec<StakeLine>,
+    pub nodes: Vec<StakeLine>,
 }
 
 /// One node in [`StakeReply`].
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct StakeLine {
+pub struct StakeLine {
     /// Its name.
-    pub(crate) name: String,
+    pub name: String,
     /// Whether it is the node that sends this reply.
-    pub(crate) own: bool,
+    pub own: bool,
     /// Whether it answered within the last seconds.
-    pub(crate) reachable: bool,
+    pub reachable: bool,
     /// Whether it says that it does not use its vote, because its root folder is a copy.
-    pub(crate) abstains: bool,
+    pub abstains: bool,
     /// Whether it may lock coins and get a vote.
-    pub(crate) may_vote: bool,
+    pub may_vote: bool,
     /// The coins that count as its vote.
-    pub(crate) weight: u64,
+    pub weight: u64,
     /// The coins that it has locked.
-    pub(crate) locked: u64,
+    pub locked: u64,
     /// When it gets these back, if it has given up its vote.
-    pub(crate) returns: Option<String>,
+    pub returns: Option<String>,
     /// The bytes of its allowance that it has used today.
-    pub(crate) today: u64,
+    pub today: u64,
 }
 
 /// A request to lock coins.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NewStake {
+pub struct NewStake {
     /// How many, besides those that are locked already.
-    pub(crate) amount: u64,
+    pub amount: u64,
 }
 
 /// `wizefs agree`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct RequestList {
+pub struct RequestList {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The open requests.
-    pub(crate) requests: Vec<RequestLine>,
+    pub requests: Vec<RequestLine>,
 }
 
 /// Something that takes effect when enough machines agree.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct RequestLine {
+pub struct RequestLine {
     /// It is the same on all machines.
-    pub(crate) id: String,
+    pub id: String,
     /// The beginning of the id, by which people compare it.
-    pub(crate) short_id: String,
+    pub short_id: String,
     /// `switch`, `nodes`, `hand`, `allowance` or `value`.
-    pub(crate) kind: String,
+    pub kind: String,
     /// All that it changes, in English.
-    pub(crate) text: String,
+    pub text: String,
     /// The machines that have agreed, as far as their agreement counts.
-    pub(crate) agreed: Vec<String>,
+    pub agreed: Vec<String>,
     /// The other machines whose agreement counts.
-    pub(crate) waiting: Vec<String>,
+    pub waiting: Vec<String>,
     /// Whether this machine has agreed.
-    pub(crate) own: bool,
+    pub own: bool,
 }
 
 /// A request for another allowance.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NewAllowance {
+pub struct NewAllowance {
     /// The bytes that each machine may add to the log in a day.
-    pub(crate) allowance: u64,
+    pub allowance: u64,
 }
 
 /// `wizefs agree ID`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Agreed {
+pub struct Agreed {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The request, with the answer of this machine.
-    pub(crate) request: RequestLine,
+    pub request: RequestLine,
     /// Whether it has taken effect.
-    pub(crate) is_done: bool,
+    pub is_done: bool,
 }
 
 /// `wizefs bucket readers`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct Readers {
+pub struct Readers {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// The node on which it is changed. Null if that node has left.
-    pub(crate) home: Option<String>,
+    pub home: Option<String>,
     /// The other machines that may have its files. Before the switch, these are all.
-    pub(crate) readers: Vec<String>,
+    pub readers: Vec<String>,
 }
 
 /// A request to name the readers of a bucket.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct NewReaders {
+pub struct NewReaders {
     /// Names of nodes. They replace the present ones.
-    pub(crate) readers: Vec<String>,
+    pub readers: Vec<String>,
 }

@@ -1,14 +1,14 @@
 //! Types for `status`.
 
-use super::{BucketStatus, NotRecording};
 use crate::name::BucketName;
+use crate::{BucketStatus, NotRecording};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A command works only with a node of this version.
-pub(crate) const PROGRAM_VERSION: &str = env!("CARGO_PKG_VERSION");
+pub const PROGRAM_VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The route of `node.sock` that answers with [`PROGRAM_VERSION`] as plain text. It must be the same in all versions.
-pub(crate) const VERSION_ROUTE: &str = "/version";
+pub const VERSION_ROUTE: &str = "/version";
 
 /// `wizefs status`.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
@@ -23,25 +23,25 @@ pub struct Status {
     pub buckets: Vec<BucketStatus>,
     /// The machines that keep the chain. Empty until another one joins.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub nodes: Vec<super::NodeLine>,
+    pub nodes: Vec<crate::NodeLine>,
     /// Requests of the kernel for each mount, by the names of FUSE. Reads and writes that bypass the node are not included.
     #[serde(default)]
     pub requests: BTreeMap<BucketName, BTreeMap<String, u64>>,
     /// Adopted buckets that are not mounted, and those that should be mounted since the start.
     #[serde(default)]
-    pub(crate) not_recording: Vec<NotRecording>,
+    pub not_recording: Vec<NotRecording>,
     /// Those who are asked to confirm the time.
     #[serde(default)]
-    pub(crate) witnesses: Vec<super::Witness>,
+    pub witnesses: Vec<crate::Witness>,
     /// Only if this history is a shard.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) shard: Option<super::ShardStatus>,
+    pub shard: Option<crate::ShardStatus>,
     /// Only if this root has an offsite store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) offsite: Option<super::OffsiteStatus>,
+    pub offsite: Option<crate::OffsiteStatus>,
     /// What needs attention, as in `/v1/problems`. Missing means unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) problems: Option<Vec<crate::problem::Problem>>,
+    pub problems: Option<Vec<crate::problem::Problem>>,
 }
 
 /// The process in [`Status`].

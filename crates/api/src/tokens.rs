@@ -1,11 +1,11 @@
 //! Types for `wizefs token`. Names of fields and events follow ERC-721 and ERC-4907.
 
-use super::{Sent, TxStatus, WalletPassphrase, WirePath};
 use crate::name::BucketName;
+use crate::{Sent, TxStatus, WalletPassphrase, WirePath};
 use serde::{Deserialize, Serialize};
 
 /// Where the port for strangers has the token of a content. Its id follows.
-pub(crate) const PUBLIC_TOKENS: &str = "/.well-known/wizefs/token/";
+pub const PUBLIC_TOKENS: &str = "/.well-known/wizefs/token/";
 
 /// A token: ERC-721 metadata, with its owner and its users.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
@@ -77,7 +77,7 @@ impl From<&wizefs_ledger::Loan> for TokenUser {
     fn from(loan: &wizefs_ledger::Loan) -> TokenUser {
         let until = i64::try_from(loan.until_us).unwrap_or(i64::MAX);
         let expired = until <= jiff::Timestamp::now().as_microsecond();
-        TokenUser { address: loan.address.to_string(), name: None, until: super::time(until), expired }
+        TokenUser { address: loan.address.to_string(), name: None, until: crate::time(until), expired }
     }
 }
 
@@ -235,9 +235,9 @@ pub struct Ownership {
 
 /// Somebody who is about to get a token.
 #[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub(crate) struct TokenReceiver {
+pub struct TokenReceiver {
     /// [`super::V`].
-    pub(crate) v: u32,
+    pub v: u32,
     /// If not, `warning_list` says why.
-    pub(crate) can_use: bool,
+    pub can_use: bool,
 }

@@ -1,7 +1,7 @@
 //! Types for the interface alone: the day of a node, what the doctor finds, and settings.
 
-use super::{BlockEvent, Relay};
 use crate::name::BucketName;
+use crate::{BlockEvent, Relay};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -20,7 +20,7 @@ pub struct TransactionDetails {
     /// [`super::V`].
     pub v: u32,
     /// What it says.
-    pub line: super::LogLine,
+    pub line: crate::LogLine,
     /// Its bytes in hex; null if it was erased.
     pub bytes: Option<String>,
 }
@@ -102,7 +102,7 @@ pub struct Settings {
     /// Whether the node starts when its user logs in; null if this machine has no systemd.
     pub login: Option<bool>,
     /// The relay for calls.
-    pub(crate) relay: Option<Relay>,
+    pub relay: Option<Relay>,
 }
 
 /// New settings; those that are left out stay as they are.

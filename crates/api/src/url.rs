@@ -15,13 +15,13 @@ pub fn segment(bytes: &[u8]) -> String {
 }
 
 /// `/v1/buckets/BUCKET/NAME/PATH`.
-pub(crate) fn route(bucket: &BucketName, name: &str, path: &BucketPath) -> String {
+pub fn route(bucket: &BucketName, name: &str, path: &BucketPath) -> String {
     let tail = if path.is_root() { String::new() } else { format!("/{}", segments(path.as_bytes())) };
     format!("/v1/buckets/{}/{name}{tail}", segment(bucket.as_str().as_bytes()))
 }
 
 /// A path in a bucket. Its slashes are kept.
-pub(crate) fn segments(bytes: &[u8]) -> String {
+pub fn segments(bytes: &[u8]) -> String {
     percent_encode(bytes, PLAIN_PATH).to_string()
 }
 

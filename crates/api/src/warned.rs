@@ -11,44 +11,44 @@ use serde::{Deserialize, Serialize};
 pub(crate) const WARNING_LIST_FIELD: &str = "wizefs-warning-list";
 
 /// A reply whose fields may call for warnings.
-pub(crate) trait Warns {
+pub trait Warns {
     fn warnings(&self) -> Vec<Warning>;
 }
 
 /// A reply with its warnings.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Warned<T> {
+pub struct Warned<T> {
     #[serde(flatten)]
-    pub(crate) reply: T,
+    pub reply: T,
     /// A command gets these from its client, which takes them out of every reply.
     #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warning_list: Vec<Warning>,
+    pub warning_list: Vec<Warning>,
 }
 
 impl<T: Warns> Warned<T> {
-    pub(crate) fn of(reply: T) -> Warned<T> {
+    pub fn of(reply: T) -> Warned<T> {
         let warnings = reply.warnings();
         Warned::plain(reply).listing(warnings)
     }
 }
 
 impl<T> Warned<T> {
-    pub(crate) fn plain(reply: T) -> Warned<T> {
+    pub fn plain(reply: T) -> Warned<T> {
         Warned { reply, warning_list: Vec::new() }
     }
 
-    pub(crate) fn new(reply: T, warnings: impl IntoIterator<Item = Warning>) -> Warned<T> {
+    pub fn new(reply: T, warnings: impl IntoIterator<Item = Warning>) -> Warned<T> {
         Warned::plain(reply).listing(warnings)
     }
 
     /// Add warnings.
-    pub(crate) fn listing(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
+    pub fn listing(mut self, more: impl IntoIterator<Item = Warning>) -> Warned<T> {
         self.warning_list.extend(more);
         self
     }
 
     /// Add the warnings that follow from the reply.
-    pub(crate) fn with_derived(self) -> Warned<T>
+    pub fn with_derived(self) -> Warned<T>
     where
         T: Warns,
     {
@@ -58,7 +58,7 @@ impl<T> Warned<T> {
 }
 
 /// The warning for a change that is in no block, although its request has waited for one.
-pub(crate) fn unless_final(block: Option<u64>) -> Option<Warning> {
+pub fn unless_final(block: Option<u64>) -> Option<Warning> {
     block.is_none().then(warning::not_final)
 }
 
@@ -69,7 +69,7 @@ struct Heard {
 }
 
 /// The warnings in a JSON document.
-pub(crate) fn warnings_in(json: &[u8]) -> Vec<Warning> {
+pub fn warnings_in(json: &[u8]) -> Vec<Warning> {
     // Most lines of a long reply are not parsed twice.
     if !str::from_utf8(json).is_ok_and(|text| text.contains("warning_list")) {
         return Vec::new();
@@ -79,7 +79,7 @@ pub(crate) fn warnings_in(json: &[u8]) -> Vec<Warning> {
 }
 
 /// The headers for these warnings.
-pub(crate) fn warning_fields(warnings: &[Warning]) -> Vec<(HeaderName, HeaderValue)> {
+pub fn warning_fields(warnings: &[Warning]) -> Vec<(HeaderName, HeaderValue)> {
     const ESCAPED: &AsciiSet = &CONTROLS.add(b'%').add(b',');
 
     let field = |warning: &Warning| {
@@ -92,7 +92,7 @@ pub(crate) fn warning_fields(warnings: &[Warning]) -> Vec<(HeaderName, HeaderVal
 }
 
 /// The reverse of [`warning_fields`].
-pub(crate) fn warnings_in_fields(headers: &HeaderMap) -> Vec<Warning> {
+pub fn warnings_in_fields(headers: &HeaderMap) -> Vec<Warning> {
     let texts = headers.get_all(WARNING_LIST_FIELD).iter().map(|field| percent_decode(field.as_bytes()));
     texts.filter_map(|json| serde_json::from_str(&json.decode_utf8_lossy()).ok()).collect()
 }

@@ -1,10 +1,10 @@
 //! [`Warning`]: what the sender of a request should know about its result. `catalogue.rs` has all kinds.
 //!
-//! The node finds them, and sends them in `warning_list` ([`crate::api::Warned`]). The command line and the page only show them.
+//! The node finds them, and sends them in `warning_list` ([`crate::Warned`]). The command line and the page only show them.
 
 mod catalogue;
 
-pub(crate) use catalogue::*;
+pub use catalogue::*;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -17,20 +17,20 @@ const MOST_ITEMS: usize = 100;
 /// for each, as percent-encoded JSON.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = ReplyWarning)]
-pub(crate) struct Warning {
+pub struct Warning {
     /// The stable name of its kind.
-    pub(crate) code: String,
+    pub code: String,
     /// Each code has its own. `items` has the first 100 of `count` names, and `detail` is a text in English.
     #[schema(value_type = Object)]
-    pub(crate) values: Map<String, Value>,
+    pub values: Map<String, Value>,
     /// The whole warning in English.
-    pub(crate) message: String,
+    pub message: String,
     /// What to do on the command line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) hint: Option<String>,
+    pub hint: Option<String>,
     /// It only explains the result, so `--quiet` hides it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) minor: bool,
+    pub minor: bool,
 }
 
 impl Warning {
@@ -54,7 +54,7 @@ impl Display for Warning {
 }
 
 /// The messages in one line.
-pub(crate) fn joined(warnings: &[Warning]) -> String {
+pub fn joined(warnings: &[Warning]) -> String {
     Vec::from_iter(warnings.iter().map(|warning| warning.message.as_str())).join("; ")
 }
 
@@ -125,6 +125,7 @@ pub(crate) mod messages {
 
 #[cfg(test)]
 mod tests {
+    use super::catalogue::restored_beside;
     use super::*;
 
     #[test]

@@ -3,28 +3,26 @@
 mod spelling;
 
 use crate::error::{Error, Kind, Result};
+use jiff::ToSpan;
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::{AmbiguousOffset, TimeZone};
-use jiff::{SignedDuration, Span, Timestamp, ToSpan, ZonedDateTime};
+use jiff::{SignedDuration, Span, Timestamp, ZonedDateTime};
 use std::fmt;
 use std::ops::Range;
 
 /// The fewest hex digits that name a transaction. A shorter number is a block.
 const TRANSACTION_DIGITS: usize = 12;
-
 /// Before a number, it says that a block is meant.
-pub(crate) const BLOCK_PREFIX: &str = "block:";
-
+pub const BLOCK_PREFIX: &str = "block:";
 /// The numbers that a person may mean as a year.
 const YEARS: Range<u64> = 1900..2200;
-
 /// The hint for a text that is not understood.
 const FORMS: &str = "WHEN is a block (812 or block:812), a transaction, a time (2026-03-31 14:05, yesterday 2pm, monday), or a span back from now (2h, 3d)";
 
 /// A moment, which no longer depends on the time zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum When {
+pub enum When {
     /// After all changes so far.
     Now,
     /// After the block with this height.
@@ -42,7 +40,7 @@ impl When {
     ///
     /// # Errors
     /// [`Kind::Usage`] if it is not understood, is ambiguous, or is in the future.
-    pub(crate) fn parse(text: &str) -> Result<When> {
+    pub fn parse(text: &str) -> Result<When> {
         When::parse_at(text, &ZonedDateTime::now())
     }
 
@@ -50,7 +48,7 @@ impl When {
     ///
     /// # Errors
     /// [`Kind::Usage`] for a number that could be a year.
-    pub(crate) fn refuse_year(text: &str) -> Result<()> {
+    pub fn refuse_year(text: &str) -> Result<()> {
         let Some(year) = text.trim().parse::<u64>().ok().filter(|number| YEARS.contains(number)) else { return Ok(()) };
         let error = Error::new(Kind::Usage, format!("{year} is ambiguous: it could be a year or a block"));
         Err(error.hint(format!("write {year}-12 for the end of that year, or {BLOCK_PREFIX}{year} for the block")))
@@ -60,7 +58,7 @@ impl When {
     ///
     /// # Errors
     /// [`Kind::Usage`] if it is not understood, is ambiguous, or is no time.
-    pub(crate) fn parse_start(text: &str) -> Result<Timestamp> {
+    pub fn parse_start(text: &str) -> Result<Timestamp> {
         let now = ZonedDateTime::now();
         match When::read(Reader { typed: text.trim(), now: &now, wants_start: true }) {
             Ok(When::Time(time)) => Ok(time),

@@ -1,6 +1,6 @@
 //! The reply to long work.
 
-use super::Progress;
+use crate::Progress;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use utoipa::openapi::{ObjectBuilder, OneOfBuilder, Ref, RefOr, Schema};
@@ -9,7 +9,7 @@ use utoipa::{PartialSchema, ToSchema};
 /// A line of the reply to long work: its progress, and last its result.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(untagged)]
-pub(crate) enum Working<T> {
+pub enum Working<T> {
     /// How far it is.
     Progress {
         /// Files and bytes so far. While the history is read, `files` counts transactions.

@@ -5,23 +5,55 @@
 //!
 //! A trial root is refused here, and at the two places that open connections.
 
-pub(super) mod dates;
+pub(crate) mod dates;
 
-use super::offsite::Offsite;
-use super::shards::Shards;
-use super::witnesses::{Confirmed, Witnesses};
-use crate::error::Result;
-use crate::node::Node;
-use crate::node::chain::second_history;
-use crate::node::cluster::Cluster;
-use crate::root::trial;
-use crate::warning::Warning;
+use crate::shards::Shards;
+use crate::witnesses::{Confirmed, Witnesses};
 use axum::response::{AppendHeaders, IntoResponse, Response};
-use wizefs_ledger::{Policy, ProofFile, Trust};
+use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::Result;
+use wizefs_api::warning::Warning;
+use wizefs_backup::Offsite;
+use wizefs_datadir::root::{Root, trial};
+use wizefs_ledger::{Ledger, Policy, ProofFile, Trust};
+use wizefs_replication::agreement::Agreement;
+use wizefs_replication::peers::Peers;
+use wizefs_storage::chain::second_history;
+use wizefs_storage::services::Storage;
+
+/// Completes proofs with anchors and the statements of witnesses, once the backup has the log.
+pub struct Evidence {
+    root: Root,
+    ledger: Arc<Ledger>,
+    agreement: Arc<Agreement>,
+    offsite: Arc<Offsite>,
+    shards: Arc<Shards>,
+    witnesses: Arc<Witnesses>,
+}
+
+impl Evidence {
+    pub(crate) fn new(
+        storage: &Storage,
+        peers: &Peers,
+        offsite: &Arc<Offsite>,
+        shards: &Arc<Shards>,
+        witnesses: &Arc<Witnesses>,
+    ) -> Arc<Evidence> {
+        Arc::new(Evidence {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            agreement: Arc::clone(&peers.agreement),
+            offsite: Arc::clone(offsite),
+            shards: Arc::clone(shards),
+            witnesses: Arc::clone(witnesses),
+        })
+    }
+}
 
 /// Which anchor the proofs of a shard get.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Anchor {
+pub enum Anchor {
     /// For a site, whose readers know only the key of this log.
     None,
     /// The first one that covers them, which dates them best.
@@ -31,61 +63,62 @@ pub(crate) enum Anchor {
 
 impl Anchor {
     /// A cosigner signs only the newest checkpoint.
-    pub(crate) fn usual(node: &Node) -> Result<Anchor> {
-        Ok(if Witnesses::of(node).are_used()? { Anchor::Newest } else { Anchor::First })
+    pub fn usual(witnesses: &Witnesses) -> Result<Anchor> {
+        Ok(if witnesses.are_used()? { Anchor::Newest } else { Anchor::First })
     }
 }
 
 /// Anchor proofs that have one checkpoint, add the witnesses, and upload all of that.
-pub(crate) fn finish(node: &Node, proofs: &mut [&mut String], anchor: Anchor) -> Result<Confirmed> {
-    let unsent = release(node)?;
+pub fn finish(evidence: &Evidence, proofs: &mut [&mut String], anchor: Anchor) -> Result<Confirmed> {
+    let unsent = release(evidence)?;
 
     let mut warnings: Vec<Warning> = Vec::new();
     if anchor != Anchor::None {
         warnings
-            .extend(Shards::of(node).anchor_proofs(proofs.iter_mut().map(|it| &mut **it), anchor == Anchor::Newest)?);
-        proofs.iter_mut().try_for_each(|proof| dates::add_to(node, proof))?;
+            .extend(evidence.shards.anchor_proofs(proofs.iter_mut().map(|it| &mut **it), anchor == Anchor::Newest)?);
+        proofs.iter_mut().try_for_each(|proof| dates::add_to(evidence, proof))?;
     }
-    let confirmed = Witnesses::of(node).confirm(proofs.iter_mut().map(|it| &mut **it))?;
+    let confirmed = evidence.witnesses.confirm(proofs.iter_mut().map(|it| &mut **it))?;
     warnings.extend(confirmed.warnings);
 
-    warnings.extend(unsent.or_else(|| Offsite::of(node).secure_log()));
-    warnings.extend(proofs.first().and_then(|proof| few_signatures(node, proof)));
+    warnings.extend(unsent.or_else(|| evidence.offsite.secure_log()));
+    warnings.extend(proofs.first().and_then(|proof| few_signatures(&evidence.agreement, proof)));
     Ok(Confirmed { warnings, ..confirmed })
 }
 
 /// The warning for a proof that does not satisfy the policy of its own chain.
-fn few_signatures(node: &Node, text: &str) -> Option<Warning> {
+fn few_signatures(agreement: &Agreement, text: &str) -> Option<Warning> {
     // A machine that is alone has no policy.
-    let policy = Policy::parse(&Cluster::of(node).policy().ok()?).ok()?;
+    let policy = Policy::parse(&agreement.policy().ok()?).ok()?;
     let proof = ProofFile::parse(&text[text.rfind("c2sp.org/tlog-proof@v1\n")?..]).ok()?;
-    matches!(policy.judge(&proof.checkpoint), Ok(Trust::TooFewWitnesses(_))).then(crate::warning::too_few_signatures)
+    matches!(policy.judge(&proof.checkpoint), Ok(Trust::TooFewWitnesses(_)))
+        .then(wizefs_api::warning::too_few_signatures)
 }
 
 /// As [`finish`], for the proof that the log has only grown. It has no room for witnesses.
-pub(crate) fn finish_growth(node: &Node, proof: &mut String, anchor: Anchor) -> Result<Vec<Warning>> {
-    let unsent = release(node)?;
+pub fn finish_growth(evidence: &Evidence, proof: &mut String, anchor: Anchor) -> Result<Vec<Warning>> {
+    let unsent = release(evidence)?;
     if anchor == Anchor::None {
         return Ok(Vec::from_iter(unsent));
     }
 
-    let unanchored = Shards::of(node).anchor_growth(proof)?;
-    Ok(unanchored.into_iter().chain(unsent.or_else(|| Offsite::of(node).secure_log())).collect())
+    let unanchored = evidence.shards.anchor_growth(proof)?;
+    Ok(unanchored.into_iter().chain(unsent.or_else(|| evidence.offsite.secure_log())).collect())
 }
 
 /// As [`finish`], for a checkpoint or a proof that leaves as it is.
-pub(crate) fn release(node: &Node) -> Result<Option<Warning>> {
-    trial::expect_original(node.root().path())?;
-    Ok(Offsite::of(node).secure_log())
+pub fn release(evidence: &Evidence) -> Result<Option<Warning>> {
+    trial::expect_original(evidence.root.path())?;
+    Ok(evidence.offsite.secure_log())
 }
 
 /// Whether a cosigner, a main chain or the offsite store has seen another history of this log.
-pub(crate) fn has_second_history(node: &Node) -> Result<bool> {
-    let is_replaced = Offsite::of(node).expect_not_replaced().is_err();
-    Ok(is_replaced || second_history::is_known(node)?)
+pub(crate) fn has_second_history(evidence: &Evidence) -> Result<bool> {
+    let is_replaced = evidence.offsite.expect_not_replaced().is_err();
+    Ok(is_replaced || second_history::is_known(&evidence.ledger)?)
 }
 
 /// A reply that is only the text of some evidence, with the warnings in its headers.
-pub(crate) fn text_reply(text: String, warnings: &[Warning]) -> Response {
-    (AppendHeaders(crate::api::warning_fields(warnings)), text).into_response()
+pub fn text_reply(text: String, warnings: &[Warning]) -> Response {
+    (AppendHeaders(api::warning_fields(warnings)), text).into_response()
 }

@@ -1,21 +1,22 @@
 //! The rights of adopted paths and their parents. A disk that is away or hangs does not change them in the backup.
 
-use crate::error::Result;
-use crate::last_valid;
-use crate::node::Node;
-use crate::node::health::{ask_disk, has_backing};
-use crate::offsite::small_files::{self, SmallFiles, TOP};
-use crate::registry::BucketConf;
+use crate::Offsite;
+use wizefs_admin::health::has_backing;
+use wizefs_api::error::Result;
+use wizefs_datadir::last_valid;
+use wizefs_datadir::registry::BucketConf;
+use wizefs_storage::catalog::disks::ask_disk;
+use wizefs_stores::small_files::{self, SmallFiles, TOP};
 
 /// The small files with the rights that were last seen, for all adopted buckets.
-pub(super) fn files(node: &Node) -> Result<SmallFiles> {
+pub(super) fn files(offsite: &Offsite) -> Result<SmallFiles> {
     let adopted: Vec<BucketConf> =
-        node.with_confs(|confs| confs.values().filter(|conf| conf.adopted).cloned().collect());
+        offsite.catalog.with_confs(|confs| confs.values().filter(|conf| conf.adopted).cloned().collect());
 
     let mut files = SmallFiles::new();
     for conf in adopted {
-        let file = node.root().path().join(format!("buckets/{}/{TOP}", conf.origin));
-        match present(node, conf)? {
+        let file = offsite.root.path().join(format!("buckets/{}/{TOP}", conf.origin));
+        match present(offsite, conf)? {
             Some(rights) => {
                 last_valid::keep(&file, borsh::to_vec(&rights).ok().as_deref());
                 files.extend(rights);
@@ -31,10 +32,10 @@ pub(super) fn files(node: &Node) -> Result<SmallFiles> {
 }
 
 /// `None` unless the path leads to the backing. An empty mountpoint has other rights than the disk.
-fn present(node: &Node, conf: BucketConf) -> Result<Option<SmallFiles>> {
-    if !has_backing(node, &conf) {
+fn present(offsite: &Offsite, conf: BucketConf) -> Result<Option<SmallFiles>> {
+    if !has_backing(&offsite.inspector, &conf) {
         return Ok(None);
     }
     let name = conf.origin.clone();
-    ask_disk(node, &name, move || small_files::read_tops(&conf.origin, &conf.originpath))
+    ask_disk(&offsite.catalog, &name, move || small_files::read_tops(&conf.origin, &conf.originpath))
 }

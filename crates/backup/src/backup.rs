@@ -1,22 +1,21 @@
 //! One store of a node: its locks, and when it gets a round.
 
-use super::journal::{Health, Journal, Position};
-use super::{Offsite, PROOF_TIMEOUT, deletion, problems, round};
-use crate::api::{self, ErrorBody};
-use crate::clock::age;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::versions::{Remote, Versions};
-use crate::offsite::settings::{DEFAULT_AWAY, Settings};
-use crate::offsite::waiting::Reason;
-use crate::offsite::{Slot, Stop, Store, Table, identity, notes};
-use crate::root::trial;
-use crate::runner::{ONLY, Pace, Worker};
+use crate::journal::{Health, Journal, Position};
+use crate::{Offsite, PROOF_TIMEOUT, deletion, problems, round};
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
+use wizefs_api::clock::{HOUR, age};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, ErrorBody};
+use wizefs_datadir::root::trial;
+use wizefs_runner::{ONLY, Pace, Worker};
+use wizefs_storage::versions::remote::Remote;
+use wizefs_stores::settings::{DEFAULT_AWAY, Settings};
+use wizefs_stores::waiting::Reason;
+use wizefs_stores::{Slot, Stop, Store, Table, identity, notes};
 
 /// How often a node looks whether a round is due.
 const TICK: Duration = Duration::from_millis(500);
@@ -25,7 +24,7 @@ const RETRY: Duration = Duration::from_secs(60);
 /// or after this one if room is needed.
 const URGENT_RETRY: Duration = Duration::from_secs(5);
 /// An idle node looks this often whether an S3 store is still there, because requests cost money. A folder is checked in each round.
-const S3_PROBE_INTERVAL: Duration = crate::clock::HOUR;
+const S3_PROBE_INTERVAL: Duration = HOUR;
 /// The time for all rounds of a node that stops.
 const LAST_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -64,28 +63,28 @@ struct Times {
 
 #[derive(Clone, Copy)]
 pub(super) struct Backup<'a> {
-    pub(super) node: &'a Node,
+    pub(super) offsite: &'a Offsite,
     pub(super) slot: Slot,
     pub(super) state: &'a State,
 }
 
-/// Its subjects are those of [`Backup::subject`]. They run side by side, so a store that hangs delays no other.
-pub(in crate::features) static SENDER: Worker<Node> = Worker {
+/// Its subjects are those of `Backup::subject`. They run side by side, so a store that hangs delays no other.
+pub static SENDER: Worker<Offsite> = Worker {
     name: "offsite",
     pace: Pace { turn: Duration::ZERO, ..Pace::every(TICK) },
-    backoff: |node| {
-        let pause = Offsite::of(node).all().iter().map(Backup::retry_pause).min().unwrap_or(RETRY);
+    backoff: |offsite| {
+        let pause = offsite.all().iter().map(Backup::retry_pause).min().unwrap_or(RETRY);
         pause..=pause
     },
-    due: |node, now_us| Ok(subjects(node, |backup| backup.is_round_due(now_us))),
-    run: |node, subject| Backup::of_subject(node, subject).map_or(Ok(()), |backup| backup.background_round()),
+    due: |offsite, now_us| Ok(subjects(offsite, |backup| backup.is_round_due(now_us))),
+    run: |offsite, subject| Backup::of_subject(offsite, subject).map_or(Ok(()), |backup| backup.background_round()),
     problem: problems::failed,
-    finish: Some(|node| Offsite::of(node).last_round()),
+    finish: Some(|offsite| offsite.last_round()),
 };
 
 /// The stores that are due. If that is not known, their run reports why.
-pub(super) fn subjects(node: &Node, is_due: impl Fn(&Backup<'_>) -> Result<bool>) -> Vec<String> {
-    Offsite::of(node).all().iter().filter(|backup| is_due(backup).unwrap_or(true)).map(Backup::subject).collect()
+pub(super) fn subjects(offsite: &Offsite, is_due: impl Fn(&Backup<'_>) -> Result<bool>) -> Vec<String> {
+    offsite.all().iter().filter(|backup| is_due(backup).unwrap_or(true)).map(Backup::subject).collect()
 }
 
 pub(super) fn lock<'m>(mutex: &'m Mutex<()>, stop: &Stop) -> Result<MutexGuard<'m, ()>> {
@@ -98,17 +97,17 @@ pub(super) fn lock<'m>(mutex: &'m Mutex<()>, stop: &Stop) -> Result<MutexGuard<'
 }
 
 impl<'a> Backup<'a> {
-    pub(super) fn of_subject(node: &'a Node, subject: &str) -> Option<Backup<'a>> {
-        Offsite::of(node).all().into_iter().find(|backup| backup.subject() == subject)
+    pub(super) fn of_subject(offsite: &'a Offsite, subject: &str) -> Option<Backup<'a>> {
+        offsite.all().into_iter().find(|backup| backup.subject() == subject)
     }
 
     pub(super) fn has_others(&self) -> bool {
-        Slot::used(self.node.root()).iter().any(|slot| *slot != self.slot)
+        Slot::used(&self.offsite.root).iter().any(|slot| *slot != self.slot)
     }
 
     /// Whether another disk of this root may take its place at any moment.
     pub(super) fn may_be_swapped(&self) -> Result<bool> {
-        Ok(self.settings()?.is_folder() && identity::has_lookalikes(self.node.root(), self.node.ledger())?)
+        Ok(self.settings()?.is_folder() && identity::has_lookalikes(&self.offsite.root, &self.offsite.ledger)?)
     }
 
     pub(super) fn name(&self) -> String {
@@ -129,11 +128,11 @@ impl<'a> Backup<'a> {
     }
 
     pub(super) fn settings(&self) -> Result<Settings> {
-        Settings::expect(self.node.root(), self.slot)
+        Settings::expect(&self.offsite.root, self.slot)
     }
 
     pub(super) fn remote(&self) -> Remote<'a> {
-        Versions::of(self.node).remote(self.slot)
+        self.offsite.versions.remote(self.slot)
     }
 
     pub(super) fn moved_bytes(&self) -> u64 {
@@ -141,13 +140,13 @@ impl<'a> Backup<'a> {
     }
 
     pub(super) fn until_stopping(&self) -> Stop {
-        let stopping = self.node.stopping();
+        let stopping = self.offsite.runner.stopping();
         Arc::new(move || *stopping.borrow())
     }
 
     /// Wait until nobody else writes to the store.
     pub(super) fn lock(&self, stop: &Stop) -> Result<MutexGuard<'a, ()>> {
-        trial::expect_original(self.node.root().path())?;
+        trial::expect_original(self.offsite.root.path())?;
         lock(&self.state.writing, stop)
     }
 
@@ -180,10 +179,10 @@ impl<'a> Backup<'a> {
     /// Ask a store that may be away. Returns why it is.
     pub(super) fn absence(&self, stop: &Stop) -> Option<Error> {
         self.leave()?;
-        let root = self.node.root();
+        let root = &self.offsite.root;
         let ask = |store: Store| match self.may_be_swapped()? {
-            true => identity::expect_no_other(root, self.node.ledger(), self.slot, &store),
-            false => store.has(&crate::offsite::format::step_name(0)).map(drop),
+            true => identity::expect_no_other(root, &self.offsite.ledger, self.slot, &store),
+            false => store.has(&wizefs_stores::format::step_name(0)).map(drop),
         };
         // The work that follows reports other errors.
         let error = Store::of(root, self.slot, Stop::clone(stop)).and_then(ask).err();
@@ -194,7 +193,7 @@ impl<'a> Backup<'a> {
     }
 
     pub(super) fn has_whole_log(&self) -> Result<bool> {
-        let ledger = self.node.ledger();
+        let ledger = &self.offsite.ledger;
         let has_notes = notes::has_any(ledger, notes::CHANGED)? || self.slot.has_rows(ledger, Table::Changed, &[])?;
         Ok(!has_notes && Position::load(ledger, self.slot)?.has_all_blocks(ledger))
     }
@@ -202,7 +201,7 @@ impl<'a> Backup<'a> {
     /// Let the next round come at once, because the settings have changed.
     pub(super) fn forget_rounds(&self) {
         *self.state.times.lock() = Times::default();
-        self.node.runner().forget(&SENDER, &self.subject());
+        self.offsite.runner.forget(SENDER.name, &self.subject());
     }
 
     pub(super) fn note_failure(&self, error: &Error) -> Result<()> {
@@ -217,12 +216,12 @@ impl<'a> Backup<'a> {
     /// Send what is new, and keep the result for `status`. With `confirm`, the store is asked also if nothing is new.
     pub(super) fn round(&self, stop: &Stop, confirm: bool) -> Result<()> {
         let _writing = self.lock(stop)?;
-        let begun_us = self.node.runner().now_us();
+        let begun_us = self.offsite.runner.now_us();
         let mut has_asked = true;
         let done = self.journal(stop).and_then(|mut journal| {
             let done = round::run(&mut journal).and_then(|()| if confirm { journal.expect_writer() } else { Ok(()) });
             has_asked = journal.has_asked();
-            done.map_err(super::erasing::explain_full)
+            done.map_err(crate::erasing::explain_full)
         });
         // One that was cut short says nothing about the store, and the next one continues at once.
         if done.is_err() && stop() {
@@ -234,7 +233,7 @@ impl<'a> Backup<'a> {
             Ok(()) => self.note_success(begun_us, has_asked),
             Err(error) => self.note_failure(error),
         };
-        self.node.runner().report(&SENDER, &self.subject(), self.unless_on_leave(done.clone()));
+        self.offsite.runner.report(SENDER.name, &self.subject(), self.unless_on_leave(done.clone()));
         done.and(noted)
     }
 
@@ -262,20 +261,20 @@ impl<'a> Backup<'a> {
         if self.is_on_leave(&health) {
             return Ok(age(now_us, times.missed_us) >= self.retry_pause());
         }
-        if health.failure.is_some() || Versions::of(self.node).is_crowded() {
+        if health.failure.is_some() || self.offsite.versions.is_crowded() {
             return Ok(true);
         }
 
         if age(now_us, times.sent_us) < every {
             return Ok(false);
         }
-        let ledger = self.node.ledger();
+        let ledger = &self.offsite.ledger;
         Ok(age(now_us, times.looked_us) >= every || !Position::load(ledger, self.slot)?.has_all_blocks(ledger))
     }
 
     fn retry_pause(&self) -> Duration {
         match self.settings() {
-            Ok(_) if Versions::of(self.node).is_crowded() => URGENT_RETRY,
+            Ok(_) if self.offsite.versions.is_crowded() => URGENT_RETRY,
             Ok(settings) => RETRY.min(Duration::from_secs(settings.every.into())),
             // The round reports the error.
             Err(_) => RETRY,
@@ -295,15 +294,15 @@ impl<'a> Backup<'a> {
     /// Whether the store still ends with the last step of this root. Without this, a node with nothing to upload would notice neither a
     /// missing store nor its own rollback.
     fn probe(&self) -> Result<bool> {
-        let now_us = self.node.runner().now_us();
+        let now_us = self.offsite.runner.now_us();
         let asked_us = self.state.probed_us.load(Ordering::Relaxed).max(self.state.times.lock().sent_us);
         if !self.settings()?.is_folder() && age(now_us, asked_us) < S3_PROBE_INTERVAL {
             return Ok(true);
         }
 
         self.state.probed_us.store(now_us, Ordering::Relaxed);
-        let Some(last) = Position::load(self.node.ledger(), self.slot)?.next.checked_sub(1) else { return Ok(true) };
-        Ok(Store::of(self.node.root(), self.slot, self.until_stopping())?.steps()?.last() == Some(&last))
+        let Some(last) = Position::load(&self.offsite.ledger, self.slot)?.next.checked_sub(1) else { return Ok(true) };
+        Ok(Store::of(&self.offsite.root, self.slot, self.until_stopping())?.steps()?.last() == Some(&last))
     }
 
     /// Prepare a round that has no time limit.
@@ -314,7 +313,7 @@ impl<'a> Backup<'a> {
             let health = self.health()?;
             if health.failure.is_none() && health.stopped.is_none() { round::merge_packs(*self) } else { Ok(()) }
         };
-        if !trial::is_trial(self.node.root().path())
+        if !trial::is_trial(self.offsite.root.path())
             && let Err(error) = merge()
             && !stop()
         {
@@ -332,8 +331,8 @@ impl<'a> Backup<'a> {
         }
 
         let mut until = Instant::now() + timeout;
-        if self.node.is_stopping() {
-            let last = *Offsite::of(self.node).state.stopping_since.get_or_init(Instant::now) + LAST_TIMEOUT;
+        if self.offsite.runner.is_stopping() {
+            let last = *self.offsite.stopping_since.get_or_init(Instant::now) + LAST_TIMEOUT;
             until = until.min(last.max(Instant::now() + TICK));
         }
         let done = self.round(&(Arc::new(move || Instant::now() > until) as Stop), false);
@@ -349,7 +348,7 @@ impl<'a> Backup<'a> {
     /// Send all that is final, and try again what has failed before.
     pub(super) fn sync(&self, lists: bool, stop: &Stop) -> Result<()> {
         let writing = self.lock(stop)?;
-        deletion::retry_refused(self.node.ledger(), self.slot)?;
+        deletion::retry_refused(&self.offsite.ledger, self.slot)?;
         self.remote().request_surveys(true)?;
         drop(writing);
 

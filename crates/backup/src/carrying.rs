@@ -1,11 +1,11 @@
 //! Two disks that take turns are never there together. So what one lacks goes into its outbox while the other is there.
 
-use super::Backup;
-use crate::clock::{HOUR, age};
-use crate::error::{Error, Kind, Result};
-use crate::node::versions::{Outflow, Uploader};
-use crate::offsite::Stop;
+use crate::backup::Backup;
 use std::sync::atomic::Ordering;
+use wizefs_api::clock::{HOUR, age};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_storage::versions::outflow::{Outflow, Uploader};
+use wizefs_stores::Stop;
 
 /// Takes the place of a store that is away.
 struct Outbox<'a> {
@@ -37,7 +37,7 @@ impl Uploader for Outbox<'_> {
 impl Backup<'_> {
     /// Once an hour while it is away.
     pub(super) fn carry(&self) {
-        let now_us = self.node.runner().now_us();
+        let now_us = self.offsite.runner.now_us();
         if !self.is_away() || age(now_us, self.state.carried_us.load(Ordering::Relaxed)) < HOUR {
             return;
         }

@@ -1,40 +1,39 @@
 //! Tests the store: rebuilds the ledger from it as a rescue would, and reads a share of its packs.
 
-use super::journal::{self, Journal, Position};
-use super::shares::{Shares, share_of};
-use super::{Backup, Offsite, backup, workers};
-use crate::api::lines::Watch;
-use crate::api::{self, ErrorBody, OffsiteChecked};
-use crate::clock::{DAY, HOUR, WEEK, age};
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::health::incidents;
-use crate::node::versions::{Remote, Versions};
-use crate::offsite::format::{Base, Changes, PackName, SPARE, StoredPack, step_name};
-use crate::offsite::rebuild::Contents;
-use crate::offsite::waiting::Reason;
-use crate::offsite::{Listing, Slot, Stop, Store, Table, damaged};
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::root::{Root, trial};
-use crate::runner::{Pace, Worker};
-use crate::terminal::{count, size};
+use crate::backup::{self, Backup};
+use crate::journal::{self, Journal, Position};
+use crate::shares::{Shares, share_of};
+use crate::{Offsite, workers};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use wizefs_api::clock::{DAY, HOUR, WEEK, age};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::lines::Watch;
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_api::quantity::{count, size};
+use wizefs_api::{self as api, ErrorBody, OffsiteChecked};
+use wizefs_datadir::root::{Root, trial};
+use wizefs_runner::{Pace, Worker};
+use wizefs_storage::catalog::incidents;
+use wizefs_storage::versions::remote::Remote;
+use wizefs_stores::format::{Base, Changes, PackName, SPARE, StoredPack, step_name};
+use wizefs_stores::rebuild::Contents;
+use wizefs_stores::waiting::Reason;
+use wizefs_stores::{Listing, Slot, Stop, Store, Table, damaged};
 
 /// The time between two checks that nobody has asked for. The first one comes after a day.
 pub(super) const INTERVAL: Duration = WEEK;
 
 /// It is a separate worker, so that a check does not delay an upload.
-pub(in crate::features) static CHECKER: Worker<Node> = Worker {
+pub static CHECKER: Worker<Offsite> = Worker {
     name: "offsite-check",
     pace: Pace::every(Duration::from_secs(5)),
     backoff: |_| Duration::from_secs(5)..=HOUR,
-    due: |node, now_us| Ok(backup::subjects(node, |backup| backup.is_check_due(now_us))),
-    run: |node, subject| Backup::of_subject(node, subject).map_or(Ok(()), |backup| backup.check_in_background()),
-    problem: |subject, error| super::problems::failed(subject, &as_failed_check(error)),
+    due: |offsite, now_us| Ok(backup::subjects(offsite, |backup| backup.is_check_due(now_us))),
+    run: |offsite, subject| Backup::of_subject(offsite, subject).map_or(Ok(()), |backup| backup.check_in_background()),
+    problem: |subject, error| crate::problems::failed(subject, &as_failed_check(error)),
     finish: None,
 };
 
@@ -49,7 +48,7 @@ fn as_failed_check(error: &Error) -> Error {
 
 /// Who wants a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Depth {
+pub enum Depth {
     Scheduled,
     /// A person. This also refills a store that has lost its last step, which may only be the wrong disk.
     Share,
@@ -58,7 +57,7 @@ pub(super) enum Depth {
 }
 
 /// The root in which the ledger is rebuilt. It has keys and names, so it is removed afterwards, and after a crash.
-pub(super) struct Scratch(pub(super) Root);
+pub(super) struct Scratch(pub(crate) Root);
 
 impl Scratch {
     pub(super) fn of(root: &Root, slot: Slot) -> Scratch {
@@ -125,11 +124,11 @@ impl Journal<'_> {
     }
 }
 
-impl Offsite<'_> {
+impl Offsite {
     /// Check each store that is there. One that fails does not keep the others from it.
-    pub(super) fn check(&self, depth: Depth, watch: Watch<'_>) -> Result<OffsiteChecked> {
+    pub fn check(&self, depth: Depth, watch: Watch<'_>) -> Result<OffsiteChecked> {
         self.expect_any()?;
-        trial::expect_original(self.node.root().path())?;
+        trial::expect_original(self.root.path())?;
         self.watched(watch, |stop| {
             let connected = self.connected(stop)?;
             let results: Vec<Result<OffsiteChecked>> = connected.iter().map(|it| it.check(depth, stop)).collect();
@@ -173,7 +172,7 @@ impl Backup<'_> {
 
     /// Why the check that is due has not succeeded.
     pub(super) fn failed_check(&self) -> Option<api::ErrorFields> {
-        let error = self.node.runner().failures(&CHECKER, self.node).remove(&self.subject())?;
+        let error = self.offsite.runner.failures(CHECKER.name).remove(&self.subject())?;
         Some(ErrorBody::from(&as_failed_check(&error)).error)
     }
 
@@ -184,7 +183,7 @@ impl Backup<'_> {
         }
         let checked = self.check_until(stop, depth);
         match &checked {
-            Ok(_) => self.node.runner().forget(&CHECKER, &self.subject()),
+            Ok(_) => self.offsite.runner.forget(CHECKER.name, &self.subject()),
             Err(_) if stop() => {}
             // The next round asks the store again, and so ends this if the store is back.
             Err(error) => self.change_health(|health| health.failure = Some(ErrorBody::from(error).error))?,
@@ -257,7 +256,7 @@ impl Backup<'_> {
     /// A full store may have deleted packs that its ledger still needs.
     fn expect_replacements(&self) -> Result<()> {
         for waiting in self.waiting()?.values().filter(|waiting| waiting.is_deleted()) {
-            if waiting.bucket().is_some_and(|id| Versions::of(self.node).has_versions(&id)) {
+            if waiting.bucket().is_some_and(|id| self.offsite.versions.has_versions(&id)) {
                 let error = Error::new(
                     Kind::NoSpace,
                     "erased packs were deleted, and the store has no room for their other files",
@@ -276,7 +275,7 @@ impl Backup<'_> {
 
     /// Check the steps and the base, and rebuild the ledger. The inner error says why a rescue would fail, or was not tried.
     fn test_ledger(&self, stop: &Stop, depth: Depth, checked: &mut OffsiteChecked) -> Result<(Expected, Result<()>)> {
-        let scratch = Scratch::of(self.node.root(), self.slot);
+        let scratch = Scratch::of(&self.offsite.root, self.slot);
         let writing = self.lock(stop)?;
         let mut journal = self.journal(stop)?;
         let expected = self.check_steps(&mut journal, depth, checked)?;
@@ -312,7 +311,7 @@ impl Backup<'_> {
             );
         }
         let needed = MARGIN_BYTES + 4 * (position.base_bytes() + position.step_bytes);
-        if self.node.free_space()?.0 < needed {
+        if self.offsite.inspector.free_space()?.0 < needed {
             let text = format!("rebuilding the ledger needs {} on the disk of the root", size(needed));
             return Err(Error::new(Kind::NoSpace, text).hint("free some space"));
         }
@@ -331,7 +330,7 @@ impl Backup<'_> {
             return Err(damaged(gap.clone()));
         }
         let tip = rebuilt.tip();
-        let own = self.node.ledger().block(tip.header.height)?;
+        let own = self.offsite.ledger.block(tip.header.height)?;
         let is_same = contents.last_hash == expected.position.previous && contents.packs == expected.stored;
         if !is_same || Some(tip.header.height) < expected.position.height || own != Some(tip) {
             return Err(damaged("the ledger in the store differs from the one here".to_owned()));
@@ -395,7 +394,7 @@ impl Backup<'_> {
             _ => health.shares.due(api::now_us(), health.since_us, bytes_of),
         };
 
-        let store = Store::of(self.node.root(), self.slot, Arc::clone(stop))?;
+        let store = Store::of(&self.offsite.root, self.slot, Arc::clone(stop))?;
         let reported = self.remote().suspects()?;
         let results = workers::each(&packs, |(pack, stored)| {
             if stop() {
@@ -432,7 +431,7 @@ impl Backup<'_> {
         let subject = if checked.lost.is_empty() { "" } else { "offsite" };
         let problem =
             Problem::new(Code::REPLICA_DAMAGED, subject, described(checked, &self.title()), remedy).offering([check]);
-        incidents::note(self.node, &problem, self.node.runner().now_us())
+        incidents::note(&self.offsite.catalog, &problem, self.offsite.runner.now_us())
     }
 
     /// Keep the result for the status. A loss, or damage that nobody has seen, stays a problem until it is acknowledged.
@@ -452,7 +451,7 @@ impl Backup<'_> {
             (Some(problem), _) => Some(damaged(format!("{summary}, and cannot repair that: {}", problem.message))),
             (None, Some(error)) => {
                 // Only another check ends this problem.
-                let hint = crate::problem::retry(error.hint.as_deref(), "wizefs offsite check");
+                let hint = wizefs_api::problem::retry(error.hint.as_deref(), "wizefs offsite check");
                 Some(Error::new(error.kind, format!("the backup is not tested: {error}")).hint(hint))
             }
             (None, None) if checked.lost.is_empty() => None,
@@ -478,7 +477,7 @@ impl Journal<'_> {
             return Ok(());
         };
         if claim < position.first {
-            journal::write(self.ledger(), &[super::deletion::garbage_row(self.backup.slot, name, true)])?;
+            journal::write(self.ledger(), &[crate::deletion::garbage_row(self.backup.slot, name, true)])?;
         }
         self.note(position)
     }

@@ -1,17 +1,16 @@
 //! Deletes objects in the store: those whose wait is over, and garbage, such as an unfinished upload or a replaced base.
 
-use super::journal::{Journal, write};
-use super::retention::Now;
-use super::{Offsite, workers};
-use crate::api::{self, ErrorBody};
-use crate::clock::{DAY, age};
-use crate::error::{Error, Kind, Result};
-use crate::node::versions::Versions;
-use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::waiting::{Reason, Waiting};
-use crate::offsite::{Deleted, Listing, PackRead, Slot, Table};
+use crate::journal::{Journal, write};
+use crate::retention::Now;
+use crate::workers;
 use std::collections::{BTreeMap, BTreeSet};
+use wizefs_api::clock::{DAY, age};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, ErrorBody};
 use wizefs_ledger::{Ledger, Row};
+use wizefs_stores::format::{PackName, StoredPack};
+use wizefs_stores::waiting::{Reason, Waiting};
+use wizefs_stores::{Deleted, Listing, PackRead, Slot, Table};
 
 /// The objects that are deleted before that is noted.
 const DELETED_AT_ONCE: usize = 64;
@@ -77,7 +76,7 @@ impl Journal<'_> {
             let reason = match waiting.get(&name).map(|waiting| waiting.reason) {
                 Some(reason @ (Reason::Erased | Reason::Pruned)) => reason,
                 // For a bucket that still exists, it may be the newest backup.
-                Some(Reason::Expired) if !Versions::of(self.backup.node).has_versions(&pack.bucket) => Reason::Expired,
+                Some(Reason::Expired) if !self.backup.offsite.versions.has_versions(&pack.bucket) => Reason::Expired,
                 _ => continue,
             };
             if self.backup.state.judged.lock().get(&name) == Some(&reason) || inventory.contains(&pack) {
@@ -114,10 +113,10 @@ impl Journal<'_> {
 
     /// Say that the store lacks the other records of this pack until the next upload.
     fn note_gap(&mut self, pack: &PackName) -> Result<()> {
-        let Some(name) = Offsite::of(self.backup.node).bucket_name(&pack.bucket)? else { return Ok(()) };
+        let Some(name) = self.backup.offsite.bucket_name(&pack.bucket)? else { return Ok(()) };
         let line = format!("{name}: contents that shared a pack with erased ones, until the store has room for them");
         let mut position = self.position.clone();
-        if !position.lacks.contains(&line) && Versions::of(self.backup.node).has_versions(&pack.bucket) {
+        if !position.lacks.contains(&line) && self.backup.offsite.versions.has_versions(&pack.bucket) {
             position.lacks.push(line);
         }
         self.note(position)

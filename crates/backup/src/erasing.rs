@@ -1,23 +1,25 @@
 //! What happens in the stores when a person deletes a bucket or erases contents.
 
-use super::{Backup, Offsite, PROOF_TIMEOUT, journal};
-use crate::api::{self, ErrorBody, STILL_THERE, Warned};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::buckets::conf::bucket_id;
-use crate::node::buckets::removal::Deletion;
-use crate::node::key_file;
-use crate::node::versions::{Archives, NOTICE_DAYS};
-use crate::offsite::notes::{self, Erased, KEY_FILES};
-use crate::offsite::waiting::{DAYS, Waiting};
-use crate::warning::{self, Warning};
+use crate::backup::Backup;
+use crate::{Offsite, PROOF_TIMEOUT, journal};
+use wizefs_admin::lifecycle::delete::Deletion;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, ErrorBody, STILL_THERE, Warned};
 use wizefs_ledger::{BucketId, Row};
+use wizefs_storage::buckets::encryption::key_file;
+use wizefs_storage::catalog::conf::bucket_id;
+use wizefs_storage::versions::Versions;
+use wizefs_storage::versions::store_sweep::NOTICE_DAYS;
+use wizefs_stores::notes::{self, Erased, KEY_FILES};
+use wizefs_stores::waiting::{DAYS, Waiting};
 
 /// Where a person has erased something. Several buckets may have had one name.
 #[derive(Clone, Copy)]
-pub(crate) struct ErasedIn<'a> {
-    pub(crate) name: &'a BucketName,
-    pub(crate) is_deleted: bool,
+pub struct ErasedIn<'a> {
+    pub name: &'a BucketName,
+    pub is_deleted: bool,
 }
 
 /// Add the way out to the error of a full store.
@@ -29,11 +31,11 @@ pub(super) fn explain_full(error: Error) -> Error {
     ))
 }
 
-impl Offsite<'_> {
+impl Offsite {
     /// The name of the bucket whose packs have this id. It may be deleted.
     pub(crate) fn bucket_name(&self, id: &BucketId) -> Result<Option<BucketName>> {
-        for id in [*id, Archives::packs_id(id)] {
-            if let Some(bucket) = self.node.ledger().bucket(&id)? {
+        for id in [*id, Versions::archive_packs_id(id)] {
+            if let Some(bucket) = self.ledger.bucket(&id)? {
                 return BucketName::new(bucket.record.name.as_str()).map(Some);
             }
         }
@@ -41,20 +43,20 @@ impl Offsite<'_> {
     }
 
     /// Delete a bucket, whose last files are uploaded first. For a dropped copy, the warning says what happens to its backup.
-    pub(crate) fn delete_bucket(&self, name: &BucketName, how: Deletion) -> Result<Warned<api::Deleted>> {
-        if !self.is_used() || !self.node.bucket_state(name).0 {
-            return self.node.delete(name, how);
+    pub fn delete_bucket(&self, name: &BucketName, how: Deletion) -> Result<Warned<api::Deleted>> {
+        if !self.is_used() || !self.buckets.bucket_state(name).0 {
+            return self.lifecycle.delete(name, how);
         }
         // A bucket that cannot be recorded or uploaded can still be deleted.
-        let uploaded = crate::node::past::record(self.node, name).and_then(|()| self.flush());
+        let uploaded = wizefs_storage::buckets::waiting::record(&self.buckets, name).and_then(|()| self.flush());
         // The upload has reported a status that cannot be read.
         let lacks = self.status().map(|status| status.lacks).unwrap_or_default();
         let lacks = lacks.into_iter().find(|line| api::is_about(line, name));
         let key_row = self.key_row(name);
-        let deleted = self.node.delete(name, how)?;
+        let deleted = self.lifecycle.delete(name, how)?;
 
         // The packs have that key file too.
-        drop(journal::write(self.node.ledger(), &Vec::from_iter(key_row.into_iter().flat_map(notes::backed_up))));
+        drop(journal::write(&self.ledger, &Vec::from_iter(key_row.into_iter().flat_map(notes::backed_up))));
         // The status has this failure, and the next round begins the wait.
         drop(self.flush());
         if deleted.reply.days > 0 {
@@ -71,21 +73,21 @@ impl Offsite<'_> {
     }
 
     /// Erase a deleted bucket, also in the stores. The warnings say what stays.
-    pub(crate) fn erase_bucket(&self, wanted: &str, force: bool) -> Result<Warned<api::BucketErased>> {
-        let Warned { reply, warning_list } = self.node.erase_deleted(wanted, force)?;
+    pub fn erase_bucket(&self, wanted: &str, force: bool) -> Result<Warned<api::BucketErased>> {
+        let Warned { reply, warning_list } = self.lifecycle.erase_deleted(wanted, force)?;
         let name = reply.bucket.clone();
         Ok(self.after_erasure(reply, false, Some(ErasedIn { name: &name, is_deleted: true })).listing(warning_list))
     }
 
     /// The row with the key file of an encrypted bucket, so that no single pack can cost its backup.
     fn key_row(&self, name: &BucketName) -> Option<Row> {
-        let id = self.node.with_confs(|confs| bucket_id(confs.get(name)?).ok())?;
-        let file = std::fs::read(key_file(self.node.root().path(), name)?).ok()?;
+        let id = self.catalog.with_confs(|confs| bucket_id(confs.get(name)?).ok())?;
+        let file = std::fs::read(key_file(self.root.path(), name)?).ok()?;
         Some(([KEY_FILES, &id.0].concat(), Some(file)))
     }
 
     /// Let the stores follow an erasure in a bucket, unless it `is_dry_run`. The warning says what stays there.
-    pub(crate) fn after_erasure<T>(&self, reply: T, is_dry_run: bool, bucket: Option<ErasedIn<'_>>) -> Warned<T> {
+    pub fn after_erasure<T>(&self, reply: T, is_dry_run: bool, bucket: Option<ErasedIn<'_>>) -> Warned<T> {
         let mut warned = Warned::plain(reply);
         if !self.is_used() || is_dry_run {
             return warned;
@@ -108,9 +110,9 @@ impl Offsite<'_> {
 
     /// The ids of the packs of all buckets that have had a name, and are deleted or not.
     pub(super) fn ids_of(&self, name: &BucketName, is_chosen: impl Fn(bool) -> bool) -> Result<Vec<BucketId>> {
-        let mut buckets = self.node.ledger().buckets_ever_named(name.as_str())?;
+        let mut buckets = self.ledger.buckets_ever_named(name.as_str())?;
         buckets.retain(|bucket| is_chosen(bucket.deleted.is_some()));
-        Ok(buckets.iter().flat_map(|it| [it.id, Archives::packs_id(&it.id)]).collect())
+        Ok(buckets.iter().flat_map(|it| [it.id, Versions::archive_packs_id(&it.id)]).collect())
     }
 }
 
@@ -142,7 +144,7 @@ impl Backup<'_> {
         let mut places: Vec<String> = Vec::new();
         let mut ids: Vec<BucketId> = Vec::new();
         if let Some(ErasedIn { name, is_deleted }) = bucket {
-            ids = Offsite::of(self.node).ids_of(name, |was_deleted| was_deleted == is_deleted)?;
+            ids = self.offsite.ids_of(name, |was_deleted| was_deleted == is_deleted)?;
             let is_left =
                 |it: &Waiting| it.reason.may_be_only_copy() && it.bucket().is_some_and(|id| ids.contains(&id));
             let is_doubted = self.remote().doubted()?.iter().any(|pack| ids.contains(&pack.bucket));
@@ -151,7 +153,7 @@ impl Backup<'_> {
             }
         }
 
-        let unfollowed = Erased::buckets(self.node.ledger(), self.slot)?;
+        let unfollowed = Erased::buckets(&self.offsite.ledger, self.slot)?;
         if !self.remote().leaving()?.is_empty() {
             places.push("until the notice about its earlier erasures is over (wizefs offsite prune)".to_owned());
         } else if unfollowed.iter().any(|id| bucket.is_none() || ids.contains(id)) {

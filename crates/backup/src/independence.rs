@@ -1,11 +1,11 @@
 //! Whether a folder store can be lost together with the files that it backs up. Only the mount table and sysfs are read, so a
 //! disk that hangs does not matter.
 
-use super::Backup;
-use crate::offsite::settings::Address;
+use crate::backup::Backup;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use wizefs_fs::{MountEntry, mount_holding, mount_table};
+use wizefs_stores::settings::Address;
 
 /// These end with the machine's power, or with a container.
 const VOLATILE: [&str; 4] = ["tmpfs", "ramfs", "devtmpfs", "overlay"];
@@ -54,8 +54,8 @@ impl Backup<'_> {
         let Ok(Address::Folder(store)) = address else { return false };
         let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
 
-        let mut places = vec![real(self.node.root().path())];
-        places.extend(self.node.with_confs(|confs| {
+        let mut places = vec![real(self.offsite.root.path())];
+        places.extend(self.offsite.catalog.with_confs(|confs| {
             confs.values().filter(|conf| conf.adopted).map(|conf| conf.originpath.clone()).collect::<Vec<PathBuf>>()
         }));
         // Without the table, nothing vouches for the store.

@@ -3,28 +3,27 @@
 //! Each object is noted as garbage before it is sent, and a step is saved before it is sent. So after a crash, the step is sent again,
 //! and nothing stays in the store that no step names. Only the writer of the last step deletes.
 
-use super::Backup;
-use super::deletion::garbage_row;
-use crate::api::{self, ErrorBody, ErrorFields};
-use crate::error::{Error, Kind, Result};
-use crate::node::versions::Remote;
-use crate::offsite::format::{
-    self, Base, Changes, PackName, Step, StoredObject, StoredPack, Writer, both_names, spare_name, step_name,
-};
-use crate::offsite::settings::{self, PENDING_FILE};
-use crate::offsite::waiting::Waiting;
-use crate::offsite::{Slot, Stop, Store, Table, Written, identity};
+use crate::backup::Backup;
+use crate::deletion::garbage_row;
 use borsh::{BorshDeserialize, BorshSerialize};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::sync::atomic::Ordering;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, ErrorBody, ErrorFields};
 use wizefs_ledger::{Ledger, Row};
+use wizefs_storage::versions::remote::Remote;
+use wizefs_stores::format::{
+    self, Base, Changes, PackName, Step, StoredObject, StoredPack, Writer, both_names, spare_name, step_name,
+};
+use wizefs_stores::settings::{self, PENDING_FILE};
+use wizefs_stores::waiting::Waiting;
+use wizefs_stores::{Slot, Stop, Store, Table, Written, identity};
 
 /// A step counts as at least this many bytes, because a rescue needs one request for it.
 const LEAST_STEP_BYTES: u64 = 32 << 10;
-
 pub(super) const TAKE_OVER: &str =
     "if this root counts, stop the other one, and run wizefs offsite add --take-over with the address of the store";
 pub(super) const RESCUE_NEWER: &str = "to get the newer history, run wizefs offsite rescue with an empty root folder and --from this store, and copy your newest files there";
@@ -59,7 +58,8 @@ pub(super) struct Position {
 impl Position {
     /// The position of a writer that has not written yet.
     pub(super) fn new() -> Result<Position> {
-        let writer = crate::random::bytes().map_err(|e| Error::io(Kind::Internal, "cannot get random bytes", &e))?;
+        let writer =
+            wizefs_api::random::bytes().map_err(|e| Error::io(Kind::Internal, "cannot get random bytes", &e))?;
         Ok(Position { writer, time_us: api::now_us(), ..Position::default() })
     }
 
@@ -106,7 +106,7 @@ pub(super) struct Health {
     pub(super) tested_us: Option<u64>,
     /// When each share of the packs was last read.
     #[serde(default)]
-    pub(super) shares: super::shares::Shares,
+    pub(super) shares: crate::shares::Shares,
     /// Why the store has not deleted some objects.
     #[serde(default)]
     pub(super) undeleted: Option<ErrorFields>,
@@ -136,7 +136,7 @@ impl Health {
 
 impl Backup<'_> {
     pub(super) fn health(&self) -> Result<Health> {
-        let row = self.node.ledger().local(&self.key(Table::Health))?;
+        let row = self.offsite.ledger.local(&self.key(Table::Health))?;
         Ok(row.and_then(|row| serde_json::from_slice(&row).ok()).unwrap_or_default())
     }
 
@@ -148,7 +148,7 @@ impl Backup<'_> {
         if health == before {
             return Ok(());
         }
-        Ok(self.node.ledger().write_local(&[health.row(self.slot)])?)
+        Ok(self.offsite.ledger.write_local(&[health.row(self.slot)])?)
     }
 
     /// The key of a table that has one row.
@@ -157,12 +157,12 @@ impl Backup<'_> {
     }
 
     pub(super) fn has_row(&self, table: Table) -> Result<bool> {
-        Ok(self.node.ledger().local(&self.key(table))?.is_some())
+        Ok(self.offsite.ledger.local(&self.key(table))?.is_some())
     }
 
     /// Whether the answer to a step is not known.
     pub(super) fn has_pending(&self) -> bool {
-        self.slot.folder(self.node.root()).join(PENDING_FILE).exists()
+        self.slot.folder(&self.offsite.root).join(PENDING_FILE).exists()
     }
 }
 
@@ -217,9 +217,9 @@ impl<'a> Journal<'a> {
     pub(super) fn even_if_stopped(backup: Backup<'a>, stop: &Stop) -> Result<Journal<'a>> {
         Ok(Journal {
             backup,
-            store: Store::of(backup.node.root(), backup.slot, Stop::clone(stop))?,
+            store: Store::of(&backup.offsite.root, backup.slot, Stop::clone(stop))?,
             stop: Stop::clone(stop),
-            position: Position::load(backup.node.ledger(), backup.slot)?,
+            position: Position::load(&backup.offsite.ledger, backup.slot)?,
             may_be_swapped: backup.may_be_swapped()?,
             is_confirmed: false,
             has_asked: false,
@@ -227,7 +227,7 @@ impl<'a> Journal<'a> {
     }
 
     pub(super) fn ledger(&self) -> &'a Ledger {
-        self.backup.node.ledger()
+        &self.backup.offsite.ledger
     }
 
     pub(super) fn has_asked(&self) -> bool {
@@ -255,7 +255,7 @@ impl<'a> Journal<'a> {
                 if self.store.step(last + 1).is_ok_and(|(claim, _)| claim.previous == self.position.previous) {
                     return Ok(());
                 }
-                identity::expect_no_other(self.backup.node.root(), self.ledger(), self.backup.slot, &self.store)
+                identity::expect_no_other(&self.backup.offsite.root, self.ledger(), self.backup.slot, &self.store)
             }
             read => read.map(drop),
         }
@@ -348,7 +348,7 @@ impl<'a> Journal<'a> {
         }
         self.expect_writer()?;
 
-        let root = self.backup.node.root();
+        let root = &self.backup.offsite.root;
         let is_conditional = self.store.probe()?.is_conditional;
         let mut settings = self.backup.settings()?;
         settings.is_conditional = is_conditional;
@@ -394,18 +394,18 @@ impl<'a> Journal<'a> {
         position.step_bytes += LEAST_STEP_BYTES.max(step.len() as u64);
         let commit = Commit { number, step, rows, position, packs: added.into_iter().map(|(pack, _)| pack).collect() };
         let saved = borsh::to_vec(&commit).map_err(|e| Error::io(Kind::Internal, "cannot encode a step", &e))?;
-        settings::save_secret(self.backup.node.root(), slot, PENDING_FILE, &saved)?;
+        settings::save_secret(&self.backup.offsite.root, slot, PENDING_FILE, &saved)?;
         self.finish(commit)
     }
 
     /// Send the step whose answer is not known, if there is one.
     pub(super) fn finish_pending(&mut self) -> Result<()> {
-        let path = self.backup.slot.folder(self.backup.node.root()).join(PENDING_FILE);
+        let path = self.backup.slot.folder(&self.backup.offsite.root).join(PENDING_FILE);
         let saved = match std::fs::read(&path) {
             Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
             saved => saved.map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e))?,
         };
-        let commit: Commit = borsh::from_slice(&saved).map_err(|e| crate::config::unreadable(&path, &e))?;
+        let commit: Commit = borsh::from_slice(&saved).map_err(|e| wizefs_datadir::config::unreadable(&path, &e))?;
         if commit.number != self.position.next {
             return self.remove_pending();
         }
@@ -455,7 +455,7 @@ impl<'a> Journal<'a> {
     }
 
     pub(super) fn remove_pending(&self) -> Result<()> {
-        settings::remove_file(self.backup.node.root(), self.backup.slot, PENDING_FILE)
+        settings::remove_file(&self.backup.offsite.root, self.backup.slot, PENDING_FILE)
     }
 
     /// Change the position without a step.

@@ -1,4 +1,4 @@
-//! Keeps the ledger, the keys and the contents of this root in offsite stores. Each of them is a complete [`Backup`].
+//! Keeps the ledger, the keys and the contents of this root in offsite stores. Each of them is a complete `Backup`.
 //!
 //! `setup` adds and removes a store, and `reattach` continues it at another address. A `round` finds what is new, the `journal`
 //! commits it, `sweeps` follow erasures, and `deletion` removes what `retention` finds due. `check` tests a store, and `rescue` makes a
@@ -7,7 +7,7 @@
 mod adopted_rights;
 mod backup;
 mod carrying;
-mod check;
+pub mod check;
 mod deletion;
 mod erasing;
 mod independence;
@@ -17,46 +17,85 @@ mod pruning;
 mod reattach;
 mod removal;
 mod repair;
-mod rescue;
+pub mod rescue;
 mod retention;
 mod round;
-mod routes;
 mod setup;
 mod shares;
 mod status;
 mod store_list;
 mod sweeps;
 mod trusted_clock;
-mod workers;
+pub mod workers;
 
-pub(super) use backup::SENDER;
-pub(super) use check::CHECKER;
-pub(crate) use erasing::ErasedIn;
-pub(crate) use rescue::{Occupant, Opened, Rescue, open_for_restore, rescue};
-pub(crate) use routes::routes;
+pub use backup::SENDER;
+pub use check::CHECKER;
+pub use erasing::ErasedIn;
+pub use rescue::Rescue;
+pub use rescue::former_root::Occupant;
 
-use crate::api::lines::Watch;
-use crate::api::{self, OffsiteStatus};
-use crate::error::{Error, Kind, Result};
-use crate::node::versions::Versions;
-use crate::node::{Node, snapshots};
-use crate::offsite::settings::{self, Settings};
-use crate::offsite::{Slot, Stop};
-use crate::root::{Root, trial};
-use crate::warning::{self, Warning};
 use backup::Backup;
 use parking_lot::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
+use wizefs_admin::health::Inspector;
+use wizefs_admin::lifecycle::Lifecycle;
+use wizefs_admin::services::Admin;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::lines::Watch;
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, OffsiteStatus};
+use wizefs_datadir::root::{Root, trial};
+use wizefs_ledger::Ledger;
+use wizefs_replication::agreement::Agreement;
+use wizefs_replication::copier::Copier;
+use wizefs_replication::downloads::Downloads;
+use wizefs_replication::holders::Holders;
+use wizefs_replication::peers::Peers;
+use wizefs_replication::services::Replication;
+use wizefs_runner::Runner;
+use wizefs_storage::access::Access;
+use wizefs_storage::buckets::{OpenBuckets, snapshots};
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::holds::Holds;
+use wizefs_storage::repositories::Repositories;
+use wizefs_storage::run_mode::RunMode;
+use wizefs_storage::services::Storage;
+use wizefs_storage::versions::Versions;
+use wizefs_storage::wallets::Wallets;
+use wizefs_stores::settings::{self, Settings};
+use wizefs_stores::{Slot, Stop};
 
 /// How long a proof waits until a store has its block.
 const PROOF_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long another machine waits for that.
 const BRIEF_TIMEOUT: Duration = Duration::from_millis(1500);
 
-#[derive(Default)]
-pub(super) struct State {
+/// The backups of this data directory.
+pub struct Offsite {
+    root: Root,
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    run_mode: RunMode,
+    agreement: Arc<Agreement>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    holds: Arc<Holds>,
+    repositories: Arc<Repositories>,
+    buckets: Arc<OpenBuckets>,
+    access: Arc<Access>,
+    downloads: Arc<Downloads>,
+    versions: Arc<Versions>,
+    files: Arc<Files>,
+    wallets: Arc<Wallets>,
+    holders: Arc<Holders>,
+    copier: Arc<Copier>,
+    lifecycle: Arc<Lifecycle>,
+    inspector: Arc<Inspector>,
     stores: [backup::State; Slot::COUNT],
     /// Held while a store is added or removed.
     changing: Mutex<()>,
@@ -64,39 +103,56 @@ pub(super) struct State {
     stopping_since: OnceLock<Instant>,
 }
 
-/// The stores of a node.
-#[derive(Clone, Copy)]
-pub(crate) struct Offsite<'a> {
-    node: &'a Node,
-    state: &'a State,
-}
-
-/// Remove what a crash has left of a check.
-pub(super) fn sweep(root: &Root) {
-    Slot::all().for_each(|slot| drop(check::Scratch::of(root, slot)));
-}
-
-impl<'a> Offsite<'a> {
-    pub(crate) fn of(node: &'a Node) -> Offsite<'a> {
-        Offsite { node, state: &node.features().offsite }
+impl Offsite {
+    pub fn new(
+        storage: &Storage,
+        peers: &Peers,
+        folders: &Folders,
+        replication: &Replication,
+        admin: &Admin,
+    ) -> Arc<Offsite> {
+        Arc::new(Offsite {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            run_mode: storage.run_mode,
+            agreement: Arc::clone(&peers.agreement),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            holds: Arc::clone(&storage.holds),
+            repositories: Arc::clone(&storage.repositories),
+            buckets: Arc::clone(&storage.buckets),
+            access: Arc::clone(&storage.access),
+            downloads: Arc::clone(&peers.downloads),
+            versions: Arc::clone(&folders.versions),
+            files: Arc::clone(&folders.files),
+            wallets: Arc::clone(&folders.wallets),
+            holders: Arc::clone(&replication.holders),
+            copier: Arc::clone(&replication.copier),
+            lifecycle: Arc::clone(&admin.lifecycle),
+            inspector: Arc::clone(&admin.inspector),
+            stores: Default::default(),
+            changing: Mutex::default(),
+            stopping_since: OnceLock::default(),
+        })
     }
 
-    fn at(&self, slot: Slot) -> Backup<'a> {
-        Backup { node: self.node, slot, state: &self.state.stores[slot.number()] }
+    fn at(&self, slot: Slot) -> Backup<'_> {
+        Backup { offsite: self, slot, state: &self.stores[slot.number()] }
     }
 
-    fn all(&self) -> Vec<Backup<'a>> {
-        Slot::used(self.node.root()).into_iter().map(|slot| self.at(slot)).collect()
+    fn all(&self) -> Vec<Backup<'_>> {
+        Slot::used(&self.root).into_iter().map(|slot| self.at(slot)).collect()
     }
 
     /// Whether this root writes to a store.
     fn is_used(&self) -> bool {
-        settings::is_set(self.node.root()) && !trial::is_trial(self.node.root().path())
+        settings::is_set(&self.root) && !trial::is_trial(self.root.path())
     }
 
     /// Refuse a root without a store, or with settings that cannot be used.
     fn expect_any(&self) -> Result<()> {
-        if !Settings::readable(self.node.root()).is_empty() {
+        if !Settings::readable(&self.root).is_empty() {
             return Ok(());
         }
         self.all().first().ok_or_else(settings::no_store)?.settings().map(drop)
@@ -106,11 +162,11 @@ impl<'a> Offsite<'a> {
     ///
     /// # Errors
     /// There is none.
-    fn connected(&self, stop: &Stop) -> Result<Vec<Backup<'a>>> {
+    fn connected(&self, stop: &Stop) -> Result<Vec<Backup<'_>>> {
         let all = self.all();
-        let absences = crate::parallel::map(Slot::COUNT, &all, |backup| backup.absence(stop));
+        let absences = wizefs_runner::parallel::map(Slot::COUNT, &all, |backup| backup.absence(stop));
         let connected = all.iter().zip(&absences).filter(|(_, absence)| absence.is_none());
-        let connected: Vec<Backup<'a>> = connected.map(|(backup, _)| *backup).collect();
+        let connected: Vec<Backup<'_>> = connected.map(|(backup, _)| *backup).collect();
         match absences.into_iter().flatten().next() {
             Some(error) if connected.is_empty() && all.len() > 1 => {
                 Err(Error { message: format!("no store is connected: {error}"), ..error })
@@ -121,12 +177,12 @@ impl<'a> Offsite<'a> {
     }
 
     /// Make a round for each store that was there when it was last tried, which ends after `timeout`.
-    fn rounds_within(&self, timeout: Duration) -> Vec<(Backup<'a>, Result<()>)> {
+    fn rounds_within(&self, timeout: Duration) -> Vec<(Backup<'_>, Result<()>)> {
         let mut tried = if self.is_used() { self.all() } else { Vec::new() };
         if !tried.iter().all(Backup::is_away) {
             tried.retain(|backup| !backup.is_away());
         }
-        let results = crate::parallel::map(Slot::COUNT, &tried, |backup| backup.round_within(timeout));
+        let results = wizefs_runner::parallel::map(Slot::COUNT, &tried, |backup| backup.round_within(timeout));
         tried.into_iter().zip(results).collect()
     }
 
@@ -136,13 +192,13 @@ impl<'a> Offsite<'a> {
         results.reduce(|first, next| if first.is_err() && next.is_ok() { next } else { first }).unwrap_or(Ok(()))
     }
 
-    fn flush(&self) -> Result<()> {
+    pub fn flush(&self) -> Result<()> {
         self.flush_within(PROOF_TIMEOUT)
     }
 
     /// Send the last changes before a node ends. A failure is left in a file, for the command that waits for the end.
     fn last_round(&self) {
-        let root = self.node.root();
+        let root = &self.root;
         let noted = match self.flush().and_then(|()| self.expect_contents_sent()) {
             Ok(()) => settings::remove_file(root, Slot::FIRST, settings::UNSENT_FILE),
             Err(error) => {
@@ -157,17 +213,17 @@ impl<'a> Offsite<'a> {
 
     fn expect_contents_sent(&self) -> Result<()> {
         let lacks = if self.is_used() { self.status()?.lacks } else { Vec::new() };
-        if lacks.is_empty() { Ok(()) } else { Err(Error::new(Kind::NotKept, crate::error::listed(&lacks))) }
+        if lacks.is_empty() { Ok(()) } else { Err(Error::new(Kind::NotKept, wizefs_api::error::listed(&lacks))) }
     }
 
     /// Upload a restriction at once. Returns a warning if a rescue would lift it.
-    pub(crate) fn secure_restriction(&self) -> Option<Warning> {
+    pub fn secure_restriction(&self) -> Option<Warning> {
         let error = self.flush().err()?;
         Some(warning::backup_lacks_change(&error))
     }
 
     /// Refuse to show this log to a cosigner or a main chain if another root has taken its place, because they would then refuse that one.
-    pub(in crate::features) fn expect_not_replaced(&self) -> Result<()> {
+    pub fn expect_not_replaced(&self) -> Result<()> {
         for backup in self.all() {
             let stopped = backup.health()?.stopped.map(|error| Error::from(api::ErrorBody { error }));
             stopped.filter(|error| error.kind == Kind::Busy).map_or(Ok(()), Err)?;
@@ -176,12 +232,12 @@ impl<'a> Offsite<'a> {
     }
 
     /// Send what is new while another machine waits for an answer. A failure is in the list of problems.
-    pub(in crate::features) fn secure_briefly(&self) {
+    pub fn secure_briefly(&self) {
         drop(self.flush_within(BRIEF_TIMEOUT));
     }
 
     /// Send the blocks and anchors so far, because somebody else is about to see them. Returns a warning if that fails.
-    pub(in crate::features) fn secure_log(&self) -> Option<Warning> {
+    pub fn secure_log(&self) -> Option<Warning> {
         // The round reports rows that cannot be read.
         let is_sent = self.all().iter().any(|backup| backup.has_whole_log().unwrap_or(false));
         let error = if is_sent { None } else { self.flush().err() };
@@ -189,20 +245,20 @@ impl<'a> Offsite<'a> {
     }
 
     /// Make everything final, and send it to each store that is there.
-    fn sync(&self, lists: bool, watch: Watch<'_>) -> Result<OffsiteStatus> {
+    pub fn sync(&self, lists: bool, watch: Watch<'_>) -> Result<OffsiteStatus> {
         self.expect_any()?;
         self.watched(watch, |stop| {
-            let mut names = self.node.bucket_names();
-            names.retain(|name| !crate::node::health::is_hanging(self.node, name));
-            names.iter().for_each(|name| self.node.keep_outside_edits(name));
-            snapshots::request(self.node, None);
-            if let Err(error) = self.node.sync(None, false) {
+            let mut names = self.catalog.bucket_names();
+            names.retain(|name| !wizefs_storage::catalog::disks::is_hanging(&self.catalog, name));
+            names.iter().for_each(|name| self.files.keep_outside_edits(name));
+            snapshots::request(&self.buckets, None);
+            if let Err(error) = self.files.sync(None, false) {
                 tracing::debug!(%error, "only what is final already is sent");
             }
-            names.iter().for_each(|name| Versions::of(self.node).catch_up(name));
+            names.iter().for_each(|name| self.versions.catch_up(name));
 
             let connected = self.connected(stop)?;
-            let results = crate::parallel::map(Slot::COUNT, &connected, |it| it.named(it.sync(lists, stop)));
+            let results = wizefs_runner::parallel::map(Slot::COUNT, &connected, |it| it.named(it.sync(lists, stop)));
             results.into_iter().collect::<Result<()>>()?;
             self.status()
         })
@@ -211,7 +267,7 @@ impl<'a> Offsite<'a> {
     /// Do work whose bytes `watch` sees, and which it can stop.
     fn watched<T: Send>(&self, watch: Watch<'_>, work: impl FnOnce(&Stop) -> Result<T> + Send) -> Result<T> {
         let moved = || Slot::all().map(|slot| self.at(slot).moved_bytes()).sum::<u64>();
-        let (before, stopping, is_left) = (moved(), self.node.stopping(), Arc::new(AtomicBool::new(false)));
+        let (before, stopping, is_left) = (moved(), self.runner.stopping(), Arc::new(AtomicBool::new(false)));
         let stop: Stop = {
             let is_left = Arc::clone(&is_left);
             Arc::new(move || *stopping.borrow() || is_left.load(Ordering::Relaxed))
@@ -224,4 +280,9 @@ impl<'a> Offsite<'a> {
             },
         )
     }
+}
+
+/// Remove what a crash has left of a check.
+pub fn sweep(root: &Root) {
+    Slot::all().for_each(|slot| drop(check::Scratch::of(root, slot)));
 }

@@ -1,19 +1,19 @@
 //! The problems of the offsite stores.
 
-use super::{Backup, Offsite, check};
-use crate::api::{ErrorBody, OffsiteStatus, OffsiteStore, Status, is_about};
-use crate::clock::{DAY, HOUR, MINUTE, age, timestamp};
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::{BucketName, pasted};
-use crate::node::cluster::roaming::Presence;
-use crate::node::copies::Copies;
-use crate::node::versions::COPY_IS_BEHIND;
-use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::{self, DEFAULT_AWAY};
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::terminal::{count, short, size};
+use crate::backup::Backup;
+use crate::{Offsite, check};
 use std::time::Duration;
+use wizefs_api::clock::{DAY, HOUR, MINUTE, age, timestamp};
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::{BucketName, pasted};
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::{ErrorBody, OffsiteStatus, OffsiteStore, Status, is_about};
+use wizefs_datadir::root::trial::NOTICE;
+use wizefs_storage::members::Presence;
+use wizefs_storage::versions::shortfall::COPY_IS_BEHIND;
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::settings::{self, DEFAULT_AWAY};
 
 const SYNC: Action = Action::BackUp;
 /// The time in which a new disk should have got the versions of the others. That is two turns of each.
@@ -29,10 +29,10 @@ pub(super) fn failed(subject: &str, error: &Error) -> Problem {
     }
 }
 
-impl Offsite<'_> {
+impl Offsite {
     /// `offsite remove` also removes the recovery file, and the index of the packs.
     fn lost_settings(&self) -> Option<Problem> {
-        let recovery = Recovery::path(self.node.root());
+        let recovery = Recovery::path(&self.root);
         let is_lost = self.orphan().is_some() || self.all().is_empty() && recovery.exists();
         let message = "the settings of the offsite store are gone, so nothing is backed up";
         let remedy = format!("wizefs offsite add ADDRESS --recovery {}", pasted(recovery.display().to_string()));
@@ -41,7 +41,7 @@ impl Offsite<'_> {
 
     /// Without the recovery file, no store can be restored. The remedy writes it again for one of them.
     fn unsaved_recovery(&self, stores: &[OffsiteStore]) -> Option<Problem> {
-        let is_unsaved = settings::folder(self.node.root()).join(settings::UNSAVED_FILE).exists();
+        let is_unsaved = settings::folder(&self.root).join(settings::UNSAVED_FILE).exists();
         let store = stores.first().filter(|_| is_unsaved)?;
         let message = "the recovery file of the backup was never saved, so nobody can restore from it";
         let remedy = format!("wizefs offsite add {} --as {} --recovery FILE", pasted(&store.store), store.name);
@@ -51,7 +51,7 @@ impl Offsite<'_> {
     }
 
     /// Add the stores to a status, and return their problems.
-    pub(in crate::features) fn inspect(&self, status: &mut Status) -> Result<Vec<Problem>> {
+    pub fn inspect(&self, status: &mut Status) -> Result<Vec<Problem>> {
         let mut found = Vec::from_iter(self.lost_settings());
         let mut all: Vec<OffsiteStatus> = Vec::new();
         let mut every = Duration::MAX;
@@ -69,7 +69,7 @@ impl Offsite<'_> {
         let behind = |message: &str, remedy: &str| Problem::new(Code::BACKUP_BEHIND, "", message, remedy);
         if best.trial {
             let remedy = "stop its node and remove its folder when the rehearsal is over";
-            return Ok(vec![behind(crate::root::trial::NOTICE, remedy)]);
+            return Ok(vec![behind(NOTICE, remedy)]);
         }
         found.extend(self.unsaved_recovery(&best.stores));
         if best.problem.is_some() {
@@ -82,7 +82,7 @@ impl Offsite<'_> {
             let hours = count(best.lag / HOUR.as_secs(), "hour");
             let is_any_there = best.stores.iter().any(|store| store.connected);
             let message = format!("changes have waited {hours} for the offsite store");
-            found.push(match self.node.stalled_since_us() {
+            found.push(match self.chain.stalled_since_us() {
                 Some(_) => {
                     behind(&message, "let this machine reach the others, because only final changes are backed up")
                 }
@@ -132,7 +132,7 @@ impl Backup<'_> {
         }
 
         let tested_us = health.tested_us.unwrap_or(health.since_us);
-        if age(self.node.runner().now_us(), tested_us) > check::INTERVAL + 3 * DAY + self.leave().unwrap_or_default() {
+        if age(self.offsite.runner.now_us(), tested_us) > check::INTERVAL + 3 * DAY + self.leave().unwrap_or_default() {
             let message = format!("{title} has passed no check since {}", timestamp(tested_us));
             found.push(Problem::solved_by(
                 Action::CheckBackup { read: false },
@@ -153,10 +153,10 @@ impl Backup<'_> {
 
     /// Whether all that a store lacks must come from machines that may be away.
     fn presence_of_homes(&self, lacks: &[String]) -> Result<Presence> {
-        for bucket in self.node.ledger().buckets()? {
+        for bucket in self.offsite.ledger.buckets()? {
             let name = BucketName::new(bucket.record.name.as_str())?;
             let is_lacked = lacks.iter().any(|line| is_about(line, &name));
-            if is_lacked && Copies::of(self.node).presence_of_home(&bucket) == Presence::AlwaysOn {
+            if is_lacked && self.offsite.holders.presence_of_home(&bucket) == Presence::AlwaysOn {
                 return Ok(Presence::AlwaysOn);
             }
         }
@@ -169,8 +169,8 @@ impl Backup<'_> {
         let Some(until_us) = announced.iter().map(|(_, leaving)| leaving.until_us).min() else { return Ok(None) };
         let mut names: Vec<String> = Vec::new();
         for (id, _) in &announced {
-            let Some(name) = Offsite::of(self.node).bucket_name(id)? else { continue };
-            let bucket = self.node.ledger().bucket(id)?;
+            let Some(name) = self.offsite.bucket_name(id)? else { continue };
+            let bucket = self.offsite.ledger.bucket(id)?;
             // Another bucket may have the name of a deleted one.
             let is_deleted = bucket.is_some_and(|bucket| bucket.record.closed);
             names.push(if is_deleted {

@@ -1,16 +1,18 @@
 //! Says what is going to leave a store, and `offsite prune`, which deletes it now.
 
-use super::{Backup, Offsite, deletion};
-use crate::api::lines::Watch;
-use crate::api::{self, OffsitePruned, OffsiteWaiting};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::versions::{Consent, Holds, Leaving, Versions};
-use crate::offsite::Stop;
-use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::waiting::{Reason, Waiting};
+use crate::backup::Backup;
+use crate::{Offsite, deletion};
 use std::collections::BTreeMap;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::lines::Watch;
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, OffsitePruned, OffsiteWaiting};
 use wizefs_ledger::BucketId;
+use wizefs_storage::repositories::Leaving;
+use wizefs_storage::versions::store_sweep::Consent;
+use wizefs_stores::Stop;
+use wizefs_stores::format::{PackName, StoredPack};
+use wizefs_stores::waiting::{Reason, Waiting};
 
 /// What a prune is about: the buckets that have had one name, or else the objects that no step names and all announced erasures.
 #[derive(Clone, Copy)]
@@ -32,9 +34,9 @@ impl Scope<'_> {
     }
 }
 
-impl Offsite<'_> {
+impl Offsite {
     /// Prune each store that is there.
-    pub(super) fn prune(&self, name: Option<&BucketName>, dry_run: bool, watch: Watch<'_>) -> Result<OffsitePruned> {
+    pub fn prune(&self, name: Option<&BucketName>, dry_run: bool, watch: Watch<'_>) -> Result<OffsitePruned> {
         self.expect_any()?;
         let ids = name.map(|name| self.prunable(name)).transpose()?;
         let scope = ids.as_deref().map_or(Scope::Unnamed, Scope::Buckets);
@@ -59,7 +61,7 @@ impl Offsite<'_> {
             all.absent = absent.map(|backup| backup.name()).collect();
             all.warnings.extend(self.hidden_deletions().filter(|_| !all.deleted.is_empty()));
             if let Some(name) = name {
-                all.warnings.extend(Versions::of(self.node).stays_in_deleted(name)?);
+                all.warnings.extend(self.versions.stays_in_deleted(name)?);
             }
             Ok(all)
         })
@@ -70,7 +72,7 @@ impl Offsite<'_> {
         if ids.is_empty() {
             return Err(Error::new(Kind::BucketUnknown, format!("no bucket was ever called {name}")));
         }
-        ids.iter().try_for_each(|id| Holds::of(self.node).refuse(id)).map(|()| ids)
+        ids.iter().try_for_each(|id| self.holds.refuse(id)).map(|()| ids)
     }
 }
 
@@ -87,7 +89,7 @@ impl Backup<'_> {
 
         let mut sums: BTreeMap<Option<BucketName>, (u64, u64)> = BTreeMap::new();
         for (id, leaving) in objects.chain(contents.into_iter().map(|(id, leaving)| (Some(id), leaving))) {
-            let name = id.map_or(Ok(None), |id| Offsite::of(self.node).bucket_name(&id))?;
+            let name = id.map_or(Ok(None), |id| self.offsite.bucket_name(&id))?;
             let (bytes, until_us) = sums.entry(name).or_insert((0, u64::MAX));
             *bytes += leaving.bytes;
             *until_us = leaving.until_us.min(*until_us);
@@ -138,7 +140,7 @@ impl Backup<'_> {
         doubted.iter().try_for_each(|(pack, _)| remote.give_up_pack(pack))?;
         journal.sweep(&|id| scope.consent(id))?;
         self.set_waiting(self.pruned_objects(scope)?)?;
-        deletion::retry_refused(self.node.ledger(), self.slot)?;
+        deletion::retry_refused(&self.offsite.ledger, self.slot)?;
         drop(writing);
 
         if let Err(mut error) = self.round(stop, true) {

@@ -1,25 +1,22 @@
 //! Continues a store that has moved, a copy of it, or one that another machine has written to. A store is known by its steps.
 
-use super::Backup;
-use super::backup::lock;
-use super::check::Scratch;
-use super::journal::{self, Health, Journal, Position};
-use crate::api;
-use crate::error::{Error, Kind, Result, listed};
-use crate::node::chain::second_history;
-use crate::node::cluster::Cluster;
-use crate::node::copies::Copies;
-use crate::node::versions::{Holds, Remote};
-use crate::offsite::format::{Changes, PackName, StoredPack, Writer, step_name};
-use crate::offsite::notes::Erased;
-use crate::offsite::rebuild::Contents;
-use crate::offsite::settings::{Address, Settings};
-use crate::offsite::waiting::{DAYS, Reason, Waiting};
-use crate::offsite::{Listing, Stop, Store, Table, identity};
-use crate::warning::{self, Warning};
+use crate::backup::{Backup, lock};
+use crate::check::Scratch;
+use crate::journal::{self, Health, Journal, Position};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::atomic::Ordering;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::warning::{self, Warning};
 use wizefs_ledger::{Cause, Ledger, Standing};
+use wizefs_storage::chain::second_history;
+use wizefs_storage::versions::remote::Remote;
+use wizefs_stores::format::{Changes, PackName, StoredPack, Writer, step_name};
+use wizefs_stores::notes::Erased;
+use wizefs_stores::rebuild::Contents;
+use wizefs_stores::settings::{Address, Settings};
+use wizefs_stores::waiting::{DAYS, Reason, Waiting};
+use wizefs_stores::{Listing, Stop, Store, Table, identity};
 
 /// What may be given up for a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,14 +88,14 @@ impl Backup<'_> {
             let stopped = Some(api::ErrorBody::from(&unfinished).error);
             let Health { away_since_us, returned_at, .. } = self.health()?;
             let health = Health { stopped, away_since_us, returned_at, since_us: api::now_us(), ..Health::default() };
-            journal::write(self.node.ledger(), &[position.row(self.slot), health.row(self.slot)])?;
+            journal::write(&self.offsite.ledger, &[position.row(self.slot), health.row(self.slot)])?;
             save()
         })
     }
 
     /// A rescued root takes each other store of the old one over when it appears. The caller holds the lock.
     pub(super) fn claim_inherited(&self, stop: &Stop) -> Result<()> {
-        let (root, ledger) = (self.node.root(), self.node.ledger());
+        let (root, ledger) = (&self.offsite.root, &self.offsite.ledger);
         let former = identity::former_writers(ledger, self.slot)?;
         if former.is_empty() || Position::load(ledger, self.slot)?.next > 0 {
             return Ok(());
@@ -173,7 +170,7 @@ impl Backup<'_> {
         takeover: Takeover,
         begin: impl FnOnce(&Position) -> Result<()>,
     ) -> Result<Vec<Warning>> {
-        let ledger = self.node.ledger();
+        let ledger = &self.offsite.ledger;
         // A root that has removed its store has no position.
         let position = Position::load(ledger, self.slot).or_else(|_| Position::new())?;
         let (steps, listing) = (store.steps()?, store.list()?);
@@ -186,7 +183,7 @@ impl Backup<'_> {
         }
         // A member of a cluster may only be behind the others.
         if drops_saves && ledger.standing() != Standing::Together {
-            second_history::note(self.node)?;
+            second_history::note(&self.offsite.chain)?;
         }
         begin(&position)?;
         let mut writers = identity::former_writers(ledger, self.slot)?;
@@ -206,7 +203,7 @@ impl Backup<'_> {
             warnings.push(warning::ledger_uploaded_again());
         }
         self.forget_absent(&listing)?;
-        super::deletion::retry_refused(ledger, self.slot)?;
+        crate::deletion::retry_refused(ledger, self.slot)?;
         if !self.has_pending() && !journal.note_unknown(&listing)?.is_empty() {
             warnings.push(warning::store_has_unused_objects(DAYS.into()));
         }
@@ -220,7 +217,7 @@ impl Backup<'_> {
     }
 
     fn only_there(&self, store: &Store, steps: &BTreeSet<u64>, stop: &Stop) -> Result<OnlyThere> {
-        let scratch = Scratch::of(self.node.root(), self.slot);
+        let scratch = Scratch::of(&self.offsite.root, self.slot);
         let advance = |_| if stop() { Err(Error::new(Kind::Stopping, "the takeover was interrupted")) } else { Ok(()) };
         let contents = Contents::newest(store, steps, &scratch.0, &advance);
         let opened = contents.and_then(|contents| Ok((contents.open_ledger(&scratch.0, &advance)?, contents)));
@@ -231,11 +228,11 @@ impl Backup<'_> {
         };
 
         let mut buckets: Vec<String> = Vec::new();
-        for bucket in self.node.ledger().buckets()? {
+        for bucket in self.offsite.ledger.buckets()? {
             let has_home_elsewhere =
-                Cluster::of(self.node).reachable_others().iter().any(|node| node.wallet == bucket.record.owner);
+                self.offsite.agreement.reachable_others().iter().any(|node| node.wallet == bucket.record.owner);
             let is_stored = contents.packs.keys().any(|pack| pack.bucket == bucket.id);
-            if is_stored && !has_home_elsewhere && !Copies::of(self.node).has_files_of(&bucket) {
+            if is_stored && !has_home_elsewhere && !self.offsite.catalog.has_files_of(&bucket) {
                 buckets.push(bucket.record.name.to_string());
             }
         }
@@ -246,7 +243,7 @@ impl Backup<'_> {
     fn has_unknown_saves(&self, stored: &Ledger) -> Result<bool> {
         for index in (0..stored.size()).rev() {
             let Some(logged) = stored.transaction_at(index)? else { continue };
-            if self.node.logged(&logged.txid)?.is_some() {
+            if self.offsite.chain.logged(&logged.txid)?.is_some() {
                 break;
             }
             // A rescue records its own return to a snapshot. An erased transaction was a change too.
@@ -281,7 +278,7 @@ impl Backup<'_> {
                 Error::new(Kind::NotKept, lacking.message).hint("finish the copy, or give them up with --take-over")
             );
         }
-        lost.keys().try_for_each(|id| Holds::of(self.node).refuse(id)).map(|()| Some(lacking))
+        lost.keys().try_for_each(|id| self.offsite.holds.refuse(id)).map(|()| Some(lacking))
     }
 
     /// Returns whether the listing has all packs.
@@ -300,12 +297,15 @@ impl Backup<'_> {
             .partition(|(_, waiting)| waiting.pack.is_some() && waiting.reason.may_be_only_copy());
 
         self.set_waiting(missing.into_iter().map(|(name, old)| (name, Waiting { reason: Reason::Missing, ..old })))?;
-        journal::write(self.node.ledger(), &Vec::from_iter(gone.keys().map(|name| Waiting::row(self.slot, name, None))))
+        journal::write(
+            &self.offsite.ledger,
+            &Vec::from_iter(gone.keys().map(|name| Waiting::row(self.slot, name, None))),
+        )
     }
 
     /// After `offsite remove` or a rescue, only the steps know what the packs have.
     fn learn_index(&self, store: &Store, steps: &BTreeSet<u64>, stop: &Stop) -> Result<()> {
-        let scratch = Scratch::of(self.node.root(), self.slot);
+        let scratch = Scratch::of(&self.offsite.root, self.slot);
         let advance = |_| if stop() { Err(Error::new(Kind::Stopping, "the takeover was interrupted")) } else { Ok(()) };
         let contents = match Contents::newest(store, steps, &scratch.0, &advance) {
             // Its packs then wait like all unknown objects.
@@ -323,9 +323,9 @@ impl Backup<'_> {
 
         // It has missed the erasures since its last step.
         let missed = Erased { was_away: self.leave().is_some(), ..Erased::default() };
-        journal::write(self.node.ledger(), &missed.rows_for_all(self.slot, &contents))?;
+        journal::write(&self.offsite.ledger, &missed.rows_for_all(self.slot, &contents))?;
         self.change_health(|health| health.returned_at = Some(contents.last))?;
-        Remote::import(self.node.ledger(), self.slot, &contents, Changes::default())?;
+        Remote::import(&self.offsite.ledger, self.slot, &contents, Changes::default())?;
         self.remote().reload()
     }
 }

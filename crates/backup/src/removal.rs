@@ -1,21 +1,20 @@
 //! Takes a store away from a root. Nothing is deleted there.
 
-use super::{Backup, Offsite, journal};
-use crate::api::lines::Watch;
-use crate::api::{self, OffsiteChecked, OffsiteRemoved, VersionsMode};
-use crate::error::{Error, Kind, Result, listed};
-use crate::node::copies::Copies;
-use crate::node::versions::{Holds, Versions};
-use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::{self, Settings};
-use crate::offsite::{Stop, identity, notes};
-use crate::terminal::size;
+use crate::backup::Backup;
+use crate::{Offsite, journal};
 use std::sync::atomic::Ordering;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::lines::Watch;
+use wizefs_api::quantity::size;
+use wizefs_api::{self as api, OffsiteChecked, OffsiteRemoved, VersionsMode};
 use wizefs_ledger::BucketId;
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::settings::{self, Settings};
+use wizefs_stores::{Stop, identity, notes};
 
-impl<'a> Offsite<'a> {
+impl Offsite {
     /// The store with this name, or else the only one.
-    fn chosen(&self, name: Option<&str>) -> Result<Backup<'a>> {
+    fn chosen(&self, name: Option<&str>) -> Result<Backup<'_>> {
         let all = self.all();
         let names = Vec::from_iter(all.iter().map(Backup::name));
         let found = match (name, self.orphan()) {
@@ -31,8 +30,8 @@ impl<'a> Offsite<'a> {
     }
 
     /// Send no more. The versions that only this store has are fetched first, unless `force`.
-    pub(super) fn remove(&self, name: Option<&str>, force: bool, watch: Watch<'_>) -> Result<OffsiteRemoved> {
-        let _changing = self.state.changing.lock();
+    pub fn remove(&self, name: Option<&str>, force: bool, watch: Watch<'_>) -> Result<OffsiteRemoved> {
+        let _changing = self.changing.lock();
         let backup = self.chosen(name)?;
         self.watched(watch, |stop| backup.remove(force, stop))
     }
@@ -40,18 +39,18 @@ impl<'a> Offsite<'a> {
 
 impl Backup<'_> {
     fn remove(&self, force: bool, stop: &Stop) -> Result<OffsiteRemoved> {
-        let _checking = super::backup::lock(&self.state.checking, stop)?;
+        let _checking = crate::backup::lock(&self.state.checking, stop)?;
         let (_writing, remote) = (self.lock(stop)?, self.remote());
         if !force && let Err(error) = self.trust_returned(stop) {
             // Their versions already count as lost.
             tracing::warn!(%error, "cannot look for lost packs");
         }
         let only_here = remote.only_here(None, stop)?;
-        let is_kept_here = |id: &BucketId| Versions::of(self.node).mode(id) == VersionsMode::On;
+        let is_kept_here = |id: &BucketId| self.offsite.repositories.mode(id) == VersionsMode::On;
         let wanted: u64 = only_here.iter().filter(|(id, _)| is_kept_here(id)).map(|(_, bytes)| bytes).sum();
 
         let _protections = if force {
-            only_here.keys().try_for_each(|id| Holds::of(self.node).refuse(id))?;
+            only_here.keys().try_for_each(|id| self.offsite.holds.refuse(id))?;
             Vec::new()
         } else {
             remote.retrieve_all(stop).map_err(|error| {
@@ -64,19 +63,19 @@ impl Backup<'_> {
         let left = only_here.values().sum::<u64>() - fetched;
         let waiting = self.summarise(self.waiting()?.values(), remote.leaving()?)?;
 
-        let ledger = self.node.ledger();
+        let ledger = &self.offsite.ledger;
         for writer in identity::writers(ledger, self.slot)? {
             journal::write(ledger, &notes::backed_up(identity::removed_row(writer)))?;
         }
         self.forget()?;
         if left > 0 {
-            Copies::of(self.node).fetch_lost_versions()?;
+            self.offsite.downloads.fetch_lost_versions()?;
         }
         Ok(OffsiteRemoved {
             v: api::V,
             fetched,
             left: left + waiting.iter().map(|line| line.bytes).sum::<u64>(),
-            overfull: Versions::of(self.node).overfull(),
+            overfull: self.offsite.versions.overfull(),
         })
     }
 
@@ -97,7 +96,7 @@ impl Backup<'_> {
 
     /// Remove all that this root knows of the store. The caller holds the lock.
     pub(super) fn forget(&self) -> Result<()> {
-        let (root, ledger) = (self.node.root(), self.node.ledger());
+        let (root, ledger) = (&self.offsite.root, &self.offsite.ledger);
         let shared = if self.has_others() { &[][..] } else { &notes::SHARED };
         let cleared =
             self.slot.clear_rows(ledger).and_then(|()| shared.iter().try_for_each(|it| ledger.clear_local(it)));

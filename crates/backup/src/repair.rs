@@ -1,27 +1,28 @@
 //! Sends again what a check has found damaged. No object is overwritten, and none is deleted before its replacement is stored.
 
-use super::journal::{self, Batch, Journal};
-use super::{Backup, Offsite, round};
-use crate::api::{ErrorBody, OffsiteChecked};
-use crate::error::{Kind, Result};
-use crate::node::snapshots;
-use crate::node::versions::Remote;
-use crate::offsite::format::PackName;
-use crate::offsite::waiting::Reason;
-use crate::offsite::{Listing, PackRead, Stop, Store, Table};
+use crate::backup::Backup;
+use crate::journal::{self, Batch, Journal};
+use crate::round;
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::{ErrorBody, OffsiteChecked};
 use wizefs_fs::FsError;
 use wizefs_fs::packs::STORE_AWAY;
 use wizefs_ledger::BucketId;
+use wizefs_storage::files::syncing;
+use wizefs_storage::version_rows;
+use wizefs_stores::format::PackName;
+use wizefs_stores::waiting::Reason;
+use wizefs_stores::{Listing, PackRead, Stop, Store, Table};
 
 impl Backup<'_> {
     /// A lost pack may have had pages of the last manifest, which later snapshots would reuse.
     fn replace_manifests(&self, packs: &BTreeSet<PackName>) -> Result<()> {
         let buckets: BTreeSet<BucketId> = packs.iter().map(|pack| pack.bucket).collect();
         for id in &buckets {
-            if let Some(name) = Offsite::of(self.node).bucket_name(id)?
-                && let Err(error) = snapshots::replace_manifest(self.node, &name)
+            if let Some(name) = self.offsite.bucket_name(id)?
+                && let Err(error) = syncing::replace_manifest(&self.offsite.files, &name)
             {
                 // The bucket may be locked or deleted. The check reports the loss in any case.
                 tracing::warn!(bucket = %name, %error, "cannot take a new snapshot");
@@ -94,7 +95,7 @@ impl Journal<'_> {
             checked.damaged.push(damage.message);
 
             if inventory.contains(&pack) {
-                journal::write(self.ledger(), &[Remote::mark_row(backup.slot, Table::Suspect, &pack, true)])?;
+                journal::write(self.ledger(), &[version_rows::mark_row(backup.slot, Table::Suspect, &pack, true)])?;
                 backup.doubt(&pack)?;
                 damaged.insert(pack);
             } else {
@@ -139,7 +140,7 @@ impl Journal<'_> {
     /// Move the records of the doubted packs into new ones, as far as their intact parts or the local packs have them.
     pub(super) fn replace_doubted(&mut self, listing: &Listing) -> Result<()> {
         let (backup, remote) = (self.backup, self.backup.remote());
-        let store = Store::of(backup.node.root(), backup.slot, self.stop.clone())?;
+        let store = Store::of(&backup.offsite.root, backup.slot, self.stop.clone())?;
         let stored = remote.stored()?;
 
         for bucket in remote.doubted()?.into_iter().map(|pack| pack.bucket).collect::<BTreeSet<BucketId>>() {

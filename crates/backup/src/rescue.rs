@@ -3,60 +3,49 @@
 //! A file in the root says how far that has come. While it exists, no node opens the root.
 
 mod checks;
-mod files;
-mod former_root;
-mod ledger;
+pub mod files;
+pub(crate) mod former_root;
+pub mod ledger;
 mod surroundings;
 
-pub(crate) use former_root::Occupant;
-
-use super::journal::Position;
-use super::round::HEIGHT;
-use super::{Offsite, store_list, workers};
-use crate::api::lines::Watch;
-use crate::api::{self, ErrorBody, Rescued};
-use crate::config::Config;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::copies::Copies;
-use crate::node::exclusions::Excluder;
-use crate::node::versions::Versions;
-use crate::offsite::credentials::Credentials;
-use crate::offsite::format::{SmallFile, Writer};
-use crate::offsite::recovery::{Place, Recovery};
-use crate::offsite::settings::{self, RESCUE_FILE, Settings};
-use crate::offsite::small_files::SmallFiles;
-use crate::offsite::{Slot, Store};
-use crate::root::{Root, RootLock, trial};
-use crate::warning;
+use crate::journal::Position;
+use crate::round::HEIGHT;
+use crate::{Offsite, store_list};
 use borsh::{BorshDeserialize, BorshSerialize};
 use files::Filled;
-use ledger::Source;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, ErrorBody, Rescued, warning};
+use wizefs_datadir::root::{Root, trial};
 use wizefs_ledger::Standing;
+use wizefs_storage::files::exclusions::Excluder;
+use wizefs_stores::credentials::Credentials;
+use wizefs_stores::format::{SmallFile, Writer};
+use wizefs_stores::recovery::{Place, Recovery};
+use wizefs_stores::settings::{self, RESCUE_FILE, Settings};
+use wizefs_stores::small_files::SmallFiles;
+use wizefs_stores::{Slot, Store};
 
 /// Where a root comes from.
-pub(crate) struct Rescue {
-    pub(crate) recovery: Recovery,
-    pub(crate) settings: Settings,
-    pub(crate) key: Option<Credentials>,
+pub struct Rescue {
+    pub recovery: Recovery,
+    pub settings: Settings,
+    pub key: Option<Credentials>,
     /// Whether the root only reads the store.
-    pub(crate) is_trial: bool,
+    pub is_trial: bool,
     /// Whether its files go into a plain folder.
-    pub(crate) is_export: bool,
+    pub is_export: bool,
     /// Whether files are left out whose packs the store refuses to give, and whether the room is not checked first.
-    pub(crate) is_forced: bool,
+    pub is_forced: bool,
     /// Whether files get the numbers of their accounts even if those have other names here.
-    pub(crate) keeps_ids: bool,
+    pub keeps_ids: bool,
     /// The later steps of the store are not read.
-    pub(crate) last_step: Option<u64>,
+    pub last_step: Option<u64>,
 }
 
 impl Rescue {
-    fn store(&self) -> Result<Store> {
+    pub fn store(&self) -> Result<Store> {
         Store::new(&self.settings, self.key.as_ref(), &self.recovery, Arc::new(|| false))
     }
 
@@ -79,17 +68,17 @@ impl Rescue {
     }
 
     /// The height of the last block in the store. That of an older version counts as 0.
-    pub(crate) fn height(&self) -> Result<u64> {
+    pub fn height(&self) -> Result<u64> {
         Ok(self.last_files()?.get(HEIGHT).and_then(SmallFile::number).unwrap_or(0))
     }
 
     /// The other stores that its root had at the last upload.
-    pub(crate) fn other_places(&self) -> Result<Vec<Place>> {
+    pub fn other_places(&self) -> Result<Vec<Place>> {
         Ok(self.last_files()?.get(store_list::FILE).map(store_list::others).unwrap_or_default())
     }
 
     /// The store from which the interrupted rescue of a root comes.
-    pub(crate) fn begun_at(root: &Root) -> Option<String> {
+    pub fn begun_at(root: &Root) -> Option<String> {
         let is_begun = settings::folder(root).join(RESCUE_FILE).exists();
         // Without its settings, it begins again.
         Settings::load(root, Slot::FIRST).ok().flatten().filter(|_| is_begun).map(|settings| settings.store)
@@ -98,11 +87,11 @@ impl Rescue {
 
 /// How far a rescue has come.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
-struct Plan {
+pub struct Plan {
     writer: Writer,
     /// The small files of the buckets, when the ledger is complete.
-    files: Option<SmallFiles>,
-    gap: Option<String>,
+    pub files: Option<SmallFiles>,
+    pub gap: Option<String>,
     unnamed: u64,
     lacks: BTreeSet<String>,
     is_damaged: bool,
@@ -110,7 +99,7 @@ struct Plan {
 
 impl Plan {
     /// That of an interrupted rescue, or a new one for an empty root.
-    fn of(root: &Root, Rescue { recovery, is_trial, .. }: &Rescue) -> Result<Plan> {
+    pub fn of(root: &Root, Rescue { recovery, is_trial, .. }: &Rescue) -> Result<Plan> {
         let was_trial = trial::is_trial(root.path());
         if was_trial && !is_trial {
             let error = Error::new(Kind::Root, format!("{} is the root of a trial", root.path().display()));
@@ -132,93 +121,15 @@ impl Plan {
         Ok(Plan { writer: Position::new()?.writer, ..Plan::default() })
     }
 
-    fn save(&self, root: &Root) -> Result<()> {
+    pub fn save(&self, root: &Root) -> Result<()> {
         let bytes = borsh::to_vec(self).map_err(|e| Error::io(Kind::Internal, "cannot encode the rescue", &e))?;
         settings::save_secret(root, Slot::FIRST, RESCUE_FILE, &bytes)
     }
 }
 
-/// Get back the root of `config`, or continue with that.
-///
-/// # Errors
-/// The root is not empty; the store cannot be used; [`Kind::Damaged`] if it has no valid ledger.
-pub(crate) fn rescue(config: &Config, from: &Rescue, watch: Watch<'_>) -> Result<Rescued> {
-    let bytes = AtomicU64::new(0);
-    let (node, mut plan) = open(config, from, None, &bytes, watch)?;
-    let report = || {
-        let bytes = bytes.load(Ordering::Relaxed) + Versions::of(&node).remote(Slot::FIRST).fetched_bytes();
-        _ = watch(api::Progress { files: Copies::of(&node).updated(), bytes });
-    };
-
-    let filled = workers::beside(|| files::fill_all(&node, &mut plan, from), report);
-    let claimed = if filled.is_ok() && !from.is_trial { take_over(&node) } else { Ok(()) };
-    let closed = node.close();
-    let rescued = filled.and_then(|filled| claimed.and(closed).and_then(|()| result(&node, from, plan, filled)))?;
-    settings::remove_file(node.root(), Slot::FIRST, RESCUE_FILE).map(|()| rescued)
-}
-
-/// A node with the ledger of a trial and no files.
-pub(crate) struct Opened {
-    pub(crate) node: Arc<Node>,
-    /// Why later changes are missing.
-    pub(crate) gap: Option<String>,
-    pub(crate) files: SmallFiles,
-}
-
-/// Open a root from whose past `bucket` can be restored.
-///
-/// With `is_of_past`, it also finds the replaced contents that wait for their deletion.
-pub(crate) fn open_for_restore(
-    config: &Config,
-    from: &Rescue,
-    (bucket, is_of_past): (&BucketName, bool),
-    watch: Watch<'_>,
-) -> Result<Opened> {
-    let (node, plan) = open(config, from, Some((bucket, is_of_past)), &AtomicU64::new(0), watch)?;
-    Ok(Opened { node, gap: plan.gap, files: plan.files.unwrap_or_default() })
-}
-
-/// Make the ledger, unless an interrupted rescue has done that, and open the root.
-fn open(
-    config: &Config,
-    from: &Rescue,
-    restored: Option<(&BucketName, bool)>,
-    bytes: &AtomicU64,
-    watch: Watch<'_>,
-) -> Result<(Arc<Node>, Plan)> {
-    let root = Root::new(&config.root);
-    Plan::of(&root, from)?;
-    let store = from.store()?;
-    let source = Source { root: &root, store: &store, from, restored, bytes };
-    // A wrong address or key leaves nothing here.
-    let steps = ledger::steps_in(&store, from)?;
-
-    crate::root::make_folder(root.path(), 0o755)?;
-    let lock = RootLock::wait(&root, || true)?;
-    let mut plan = Plan::of(&root, from)?;
-    crate::migrations::migrate_files(&root, &lock)?;
-    if from.is_trial {
-        crate::config::save(&root.path().join(trial::FILE), format!("{}\n", trial::NOTICE).as_bytes(), 0o444)?;
-    }
-    from.key.iter().try_for_each(|key| key.save(&root, Slot::FIRST))?;
-    from.recovery.save(&root)?;
-    plan.save(&root)?;
-    // An interrupted rescue may have learnt the name of the store. Settings that cannot be read are replaced.
-    let earlier = Settings::load(&root, Slot::FIRST).ok().flatten();
-    from.settings.clone().with_rules_of(earlier.as_ref().unwrap_or(&from.settings)).save(&root)?;
-
-    if plan.files.is_none() {
-        let work = || source.make_ledger(steps, &mut plan);
-        workers::beside(work, || _ = watch(api::Progress { files: 0, bytes: bytes.load(Ordering::Relaxed) }))?;
-        plan.save(&root)?;
-    }
-    from.recovery.clone().at(&Settings::readable(&root)).save(&root)?;
-    Ok((Node::open_rescued(config, lock)?, plan))
-}
-
 /// Claim the store. If that fails, the status says why, and each round tries again.
-fn take_over(node: &Node) -> Result<()> {
-    let backup = Offsite::of(node).at(Slot::FIRST);
+pub fn take_over(offsite: &Offsite) -> Result<()> {
+    let backup = offsite.at(Slot::FIRST);
     let claimed = backup.journal(&backup.until_stopping()).and_then(|mut journal| {
         journal.finish_pending()?;
         journal.claim()
@@ -226,41 +137,42 @@ fn take_over(node: &Node) -> Result<()> {
     backup.change_health(|health| health.failure = claimed.err().map(|error| ErrorBody::from(&error).error))
 }
 
-fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Rescued> {
-    let health = Offsite::of(node).at(Slot::FIRST).health()?;
+pub fn result(offsite: &Offsite, from: &Rescue, plan: Plan, filled: Filled) -> Result<Rescued> {
+    let health = offsite.at(Slot::FIRST).health()?;
     let mut warnings = filled.warnings;
-    warnings.extend(node.bucket_names().iter().flat_map(|name| Copies::of(node).take_warnings(name)));
+    warnings.extend(offsite.catalog.bucket_names().iter().flat_map(|name| offsite.copier.take_warnings(name)));
 
     let named = from.recovery.places();
     if !from.is_trial && !named.is_empty() && named.iter().all(|place| place.store != from.settings.store) {
-        let store = crate::name::pasted(&from.settings.store);
+        let store = wizefs_api::name::pasted(&from.settings.store);
         warnings.push(warning::recovery_file_outdated(&store));
     }
 
-    for other in Settings::readable(node.root()).iter().filter(|settings| settings.slot != Slot::FIRST) {
-        let (name, store) = (&other.name, crate::name::pasted(&other.store));
+    for other in Settings::readable(&offsite.root).iter().filter(|settings| settings.slot != Slot::FIRST) {
+        let (name, store) = (&other.name, wizefs_api::name::pasted(&other.store));
         warnings.push(match other.is_folder() {
             true => warning::store_continued(name, &store),
             false => warning::store_needs_key(name, &store),
         });
     }
-    if let Some(folder) = former_root::last_folder(node.root()) {
+    if let Some(folder) = former_root::last_folder(&offsite.root) {
         warnings.push(warning::former_root_kept(&folder.display()));
     }
 
     // A list that cannot be read admits nobody, and is in the list of problems.
-    let mut users = node.users().list().unwrap_or_default();
+    let mut users = offsite.access.users().list().unwrap_or_default();
     users.retain(|user| !user.removed && !user.expired);
     if !from.is_trial && !users.is_empty() {
         warnings.push(warning::tokens_work_again(&Vec::from_iter(users.into_iter().map(|user| user.name))));
     }
 
-    let (buckets, tip) = (node.buckets()?, node.ledger().tip().header);
+    let (buckets, tip) = (offsite.buckets.buckets()?, offsite.ledger.tip().header);
     if from.is_trial {
         let encrypted = buckets.iter().filter(|bucket| bucket.locked.is_some());
         warnings.extend(encrypted.map(|bucket| warning::passphrase_not_tested(&bucket.origin)));
     }
-    let excluded = buckets.iter().map(|it| Excluder::of(node, &it.origin).count_files()).sum::<Result<u64>>()?;
+    let excluded =
+        buckets.iter().map(|it| Excluder::of(&offsite.files, &it.origin).count_files()).sum::<Result<u64>>()?;
     Ok(Rescued {
         v: api::V,
         store: from.settings.store.clone(),
@@ -280,6 +192,6 @@ fn result(node: &Node, from: &Rescue, plan: Plan, filled: Filled) -> Result<Resc
         unnamed: plan.unnamed,
         gap: plan.gap,
         problem: health.stopped.or(health.failure).filter(|_| !from.is_trial),
-        others: node.ledger().standing() == Standing::Together,
+        others: offsite.ledger.standing() == Standing::Together,
     })
 }

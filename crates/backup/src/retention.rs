@@ -2,19 +2,19 @@
 //!
 //! This needs no request, so it also holds while the store is away or full.
 
-use super::journal::{Position, write};
-use super::trusted_clock::TrustedClock;
-use super::{Backup, round};
-use crate::api;
-use crate::clock::{DAY, age};
-use crate::error::Result;
-use crate::node::versions::{Holds, Versions};
-use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::notes::{self, CLOCK, KEY_FILES};
-use crate::offsite::waiting::{self, Reason, Waiting};
-use crate::offsite::{Slot, Table};
+use crate::backup::Backup;
+use crate::journal::{Position, write};
+use crate::round;
+use crate::trusted_clock::TrustedClock;
 use std::collections::{BTreeMap, BTreeSet};
+use wizefs_api as api;
+use wizefs_api::clock::{DAY, age};
+use wizefs_api::error::Result;
 use wizefs_ledger::{BucketId, Ledger, Row};
+use wizefs_stores::format::{PackName, StoredPack};
+use wizefs_stores::notes::{self, CLOCK, KEY_FILES};
+use wizefs_stores::waiting::{self, Reason, Waiting};
+use wizefs_stores::{Slot, Table};
 
 /// The times that it may be now. They differ for a while after a jump of the clock, which must shorten no wait.
 #[derive(Clone, Copy)]
@@ -41,7 +41,7 @@ impl Now {
 /// The caller of each method that writes holds the lock.
 impl Backup<'_> {
     pub(super) fn waiting(&self) -> Result<BTreeMap<String, Waiting>> {
-        Ok(Waiting::all(self.node.ledger(), self.slot)?)
+        Ok(Waiting::all(&self.offsite.ledger, self.slot)?)
     }
 
     /// The packs whose loss would matter: those that the steps name and that are not doubted, and those of deleted buckets.
@@ -64,12 +64,12 @@ impl Backup<'_> {
         let rows = objects
             .into_iter()
             .flat_map(|(name, waiting)| self.slot.backed_up(Waiting::row(self.slot, &name, Some(&waiting))));
-        write(self.node.ledger(), &Vec::from_iter(rows))
+        write(&self.offsite.ledger, &Vec::from_iter(rows))
     }
 
     /// Begin the wait of packs that have left this machine. The next step drops them.
     pub(super) fn retire(&self, packs: &[(PackName, StoredPack)], reason: Reason) -> Result<()> {
-        let since_us = Now::read(self.node.ledger())?.latest_us;
+        let since_us = Now::read(&self.offsite.ledger)?.latest_us;
         self.set_waiting(
             packs.iter().map(|(pack, stored)| (pack.object(), Waiting::of_pack(reason, since_us, pack, stored))),
         )
@@ -77,7 +77,7 @@ impl Backup<'_> {
 
     /// Let the packs wait that this machine has given up, and end the waits that are over.
     pub(super) fn update_waits(&self) -> Result<()> {
-        let ledger = self.node.ledger();
+        let ledger = &self.offsite.ledger;
         self.retire_removed(Reason::Removed, None)?;
 
         let now = Now::read(ledger)?;
@@ -129,13 +129,13 @@ impl Backup<'_> {
         removed.retain(|(pack, _)| match waiting.get(&pack.object()).map(|waiting| waiting.reason) {
             // The pack that took its records may have gone with its bucket before it was uploaded.
             Some(Reason::Merged | Reason::Replaced | Reason::Erased) => {
-                !Versions::of(self.node).has_versions(&pack.bucket)
+                !self.offsite.versions.has_versions(&pack.bucket)
             }
             reason => reason.is_none(),
         });
         // A deleted bucket has had its days on this machine.
         let (erased, others): (Vec<_>, Vec<_>) =
-            removed.into_iter().partition(|(pack, _)| Versions::of(self.node).is_erased(&pack.bucket));
+            removed.into_iter().partition(|(pack, _)| self.offsite.versions.is_erased(&pack.bucket));
         self.retire(&erased, Reason::Pruned)?;
         self.retire(&others, reason)
     }
@@ -149,7 +149,7 @@ impl Backup<'_> {
             None => self.remote().all()?.into_keys().collect(),
         };
         for id in &buckets {
-            if Holds::of(self.node).get(id)?.is_some() {
+            if self.offsite.holds.get(id)?.is_some() {
                 return Ok(true);
             }
         }
@@ -159,14 +159,14 @@ impl Backup<'_> {
     /// The rows that remove the key files of deleted buckets whose packs are gone from all stores, or which are back. Their
     /// passphrases can change again.
     fn unused_key_files(&self) -> Result<Vec<Row>> {
-        let ledger = self.node.ledger();
+        let ledger = &self.offsite.ledger;
         let is_back = |key: &[u8]| {
             let id = api::hex(&key[KEY_FILES.len()..]);
-            self.node.with_confs(|confs| confs.values().any(|conf| conf.id == id))
+            self.offsite.catalog.with_confs(|confs| confs.values().any(|conf| conf.id == id))
         };
         let (back, mut unused): (Vec<_>, Vec<_>) =
             notes::scan(ledger, KEY_FILES)?.into_iter().partition(|(key, _)| is_back(key));
-        for slot in Slot::used(self.node.root()) {
+        for slot in Slot::used(&self.offsite.root) {
             if unused.is_empty() {
                 break;
             }

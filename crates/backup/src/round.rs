@@ -9,26 +9,30 @@
 //! Each step and each part of a base is written twice. Keeping the previous base instead would protect neither the first base nor
 //! a step, and would keep what an erasure must remove.
 
-use super::journal::{Batch, Journal, Position};
-use super::retention::Now;
-use super::{Backup, adopted_rights, store_list, workers};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::node::chain::marks::Marks;
-use crate::node::versions::{Consent, Outflow, Remote, Uploader};
-use crate::offsite::accounts::{self, Accounts};
-use crate::offsite::format::{self, Base, Changes, PackName, SmallFile, StoredPack, both_names};
-use crate::offsite::notes;
-use crate::offsite::small_files::{self, SmallFiles};
-use crate::offsite::spool::Spool;
-use crate::offsite::waiting::{Reason, Waiting};
-use crate::offsite::{Slot, Table, damaged};
+use crate::backup::Backup;
+use crate::journal::{Batch, Journal, Position};
+use crate::retention::Now;
+use crate::{adopted_rights, store_list, workers};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::FsError;
 use wizefs_ledger::Ledger;
+use wizefs_storage::chain::marks::Marks;
+use wizefs_storage::files::foreign::Foreign;
+use wizefs_storage::version_rows;
+use wizefs_storage::versions::outflow::{Outflow, Uploader};
+use wizefs_storage::versions::remote::Remote;
+use wizefs_storage::versions::store_sweep::Consent;
+use wizefs_stores::accounts::{self, Accounts};
+use wizefs_stores::format::{self, Base, Changes, PackName, SmallFile, StoredPack, both_names};
+use wizefs_stores::small_files::{self, SmallFiles};
+use wizefs_stores::spool::Spool;
+use wizefs_stores::waiting::{Reason, Waiting};
+use wizefs_stores::{Slot, Table, damaged, notes};
 
 /// A step or a part is closed when it has this many bytes. What comes last may have 4 MiB.
 const FULL_BYTES: usize = 12 << 20;
@@ -42,7 +46,6 @@ const LEAST_BASE_BYTES: u64 = 1 << 20;
 const LEFT_BYTES: u64 = 8 << 20;
 /// How often a round begins again, if erasures overtake it.
 const TRIES: usize = 8;
-
 /// The name among the small files of private rows: the addresses of the other machines, and the provenance of foreign contents.
 pub(super) const PEERS: &str = "peers";
 /// The name among the small files for the path of the root.
@@ -150,7 +153,7 @@ impl Uploader for Round<'_, '_> {
 
 impl<'r, 'a> Round<'r, 'a> {
     fn new(journal: &'r mut Journal<'a>) -> Result<Round<'r, 'a>> {
-        let (ledger, remote) = (journal.backup.node.ledger(), journal.backup.remote());
+        let (ledger, remote) = (&journal.backup.offsite.ledger, journal.backup.remote());
         let (position, packs) = (journal.position.clone(), remote.stored()?);
         Ok(Round { journal, ledger, remote, batch: Batch::default(), bytes: 0, position, packs })
     }
@@ -174,11 +177,11 @@ impl<'r, 'a> Round<'r, 'a> {
     }
 
     fn files(&self) -> Result<SmallFiles> {
-        let root = self.journal.backup.node.root();
+        let root = &self.journal.backup.offsite.root;
         let mut files = small_files::read(root)?;
         // A damaged key would count as a rotation, and replace the good one in the store.
-        crate::node::health::expect_keys(self.journal.backup.node)?;
-        let mut peers = crate::peer::address_rows(self.ledger)?;
+        wizefs_admin::health::expect_keys(&self.journal.backup.offsite.wallets)?;
+        let mut peers = wizefs_peer::address_rows(self.ledger)?;
         for bucket in self.remote.all()?.keys() {
             peers.extend(Marks::of(self.ledger, bucket).provenance_rows()?);
         }
@@ -191,7 +194,7 @@ impl<'r, 'a> Round<'r, 'a> {
         if let Some(step) = self.journal.backup.step_before_erasure()? {
             files.insert(BEFORE_ERASURE.to_owned(), SmallFile::of_number(step));
         }
-        files.extend(adopted_rights::files(self.journal.backup.node)?);
+        files.extend(adopted_rights::files(self.journal.backup.offsite)?);
         Ok(files)
     }
 
@@ -225,7 +228,9 @@ impl<'r, 'a> Round<'r, 'a> {
     fn send_rest(&mut self, epoch: [u8; 32]) -> Result<Option<Retry>> {
         let height = self.ledger.tip().header.height;
         self.add_contents()?;
-        let lacks = self.remote.shortfalls();
+        let lacks = self
+            .remote
+            .shortfalls(&|name, findings| Foreign::of(&self.journal.backup.offsite.files, name)?.shortfall(findings));
         let (files, inventory) = (self.files()?, inventory(self.remote)?);
         if !self.send_packs(&inventory)? {
             return Ok(Some(Retry::Packs));
@@ -254,7 +259,7 @@ impl<'r, 'a> Round<'r, 'a> {
 
     fn add_changed_rows(&mut self) -> Result<()> {
         let backup = self.journal.backup;
-        notes::distribute(backup.node.root(), self.ledger)?;
+        notes::distribute(&backup.offsite.root, self.ledger)?;
         for (note, key) in notes::scan(self.ledger, &backup.key(Table::Changed))? {
             let value = self.ledger.local(&key)?;
             self.add_private_row((key, value))?;
@@ -285,7 +290,7 @@ impl<'r, 'a> Round<'r, 'a> {
             // It has gone during this round.
             let wait =
                 (!retired.contains_key(&pack.object())).then(|| Waiting::row(slot, &pack.object(), Some(&waiting)));
-            let doubt = doubted.contains(&pack).then(|| Remote::mark_row(slot, Table::Doubt, &pack, false));
+            let doubt = doubted.contains(&pack).then(|| version_rows::mark_row(slot, Table::Doubt, &pack, false));
             for row in wait.into_iter().chain(doubt) {
                 self.add_private_row(row.clone())?;
                 self.batch.rows.push(row);
@@ -420,7 +425,7 @@ impl<'r, 'a> Round<'r, 'a> {
     /// Send the chain, and the index of the packs that the store has.
     fn begin_base(&mut self, epoch: [u8; 32]) -> Result<()> {
         self.journal.expect_writer()?;
-        let name = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a name", &e))?;
+        let name = wizefs_api::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a name", &e))?;
         self.batch.base = Some(Base { name, parts: Vec::new() });
         // The export may have later blocks. A rescue passes over those that come again.
         let height = Some(self.ledger.tip().header.height);
@@ -439,7 +444,7 @@ impl<'r, 'a> Round<'r, 'a> {
             added.and(exported.map_err(Error::from))?;
         }
 
-        let mut prefixes: Vec<Vec<u8>> = self.remote.all()?.keys().map(Remote::forgotten_rows).collect();
+        let mut prefixes: Vec<Vec<u8>> = self.remote.all()?.keys().map(version_rows::forgotten_rows).collect();
         prefixes.extend(self.journal.backup.slot.backed_up_prefixes());
         prefixes.extend(
             [
@@ -464,7 +469,7 @@ impl<'r, 'a> Round<'r, 'a> {
 
     /// Put the chain into parts on the disk, because an erasure waits for the export, and must not wait for the store.
     fn export(&self) -> Result<Spool> {
-        let mut spool = Spool::new(&self.journal.backup.slot.folder(self.journal.backup.node.root()))?;
+        let mut spool = Spool::new(&self.journal.backup.slot.folder(&self.journal.backup.offsite.root))?;
         let (mut changes, mut spooled) = (Changes::default(), Ok(()));
         let exported = self.ledger.export(&mut |piece| {
             changes.chain.push(piece);

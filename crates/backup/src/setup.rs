@@ -1,19 +1,19 @@
 //! Gives a root a store, and changes how it is reached.
 
-use super::journal::{self, Batch, Health, Position};
-use super::reattach::{self, Takeover};
-use super::{Backup, Offsite};
-use crate::api::{self, AddOffsite, OffsiteAdded};
-use crate::error::{Error, Kind, Result};
-use crate::node::versions::Versions;
-use crate::offsite::apart::{self, resolved};
-use crate::offsite::credentials::Credentials;
-use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::{self, Address, Settings};
-use crate::offsite::{Deleted, Slot, Stop, Store, Table, identity, notes};
-use crate::warning::{self, Warning};
-use crate::web::Certificates;
+use crate::Offsite;
+use crate::backup::Backup;
+use crate::journal::{self, Batch, Health, Position};
+use crate::reattach::{self, Takeover};
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, AddOffsite, OffsiteAdded};
+use wizefs_stores::apart::{self, resolved};
+use wizefs_stores::credentials::Credentials;
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::settings::{self, Address, Settings};
+use wizefs_stores::{Deleted, Slot, Stop, Store, Table, identity, notes};
+use wizefs_web::Certificates;
 
 /// What `add` does with a place.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,13 +31,14 @@ fn in_use(address: &Address) -> Error {
     error.hint("each root needs a new prefix or folder. wizefs offsite rescue gets back what is there, and its recovery file with --take-over continues it")
 }
 
-impl Offsite<'_> {
+impl Offsite {
     /// Refuse a folder whose files would be sent into itself, or would go with the root.
     fn expect_apart(&self, address: &Address) -> Result<()> {
         let Address::Folder(path) = address else { return Ok(()) };
-        crate::root::container::expect_volume(self.node.root(), path, "the store")?;
-        let backings = self.node.backings().into_iter().map(|(_, backing)| backing);
-        let taken = backings.chain(crate::node::our_mounts()?).chain([self.node.root().path().to_owned()]);
+        wizefs_datadir::root::container::expect_volume(&self.root, path, "the store")?;
+        let backings = self.catalog.backings().into_iter().map(|(_, backing)| backing);
+        let taken =
+            backings.chain(wizefs_storage::catalog::mountpoint::our_mounts()?).chain([self.root.path().to_owned()]);
         let path = resolved(path);
         match taken.map(|other| resolved(&other)).find(|other| path.starts_with(other)) {
             Some(other) => Err(Error::new(Kind::Usage, format!("the store cannot be inside {}", other.display()))
@@ -49,13 +50,13 @@ impl Offsite<'_> {
     /// A slot whose store has lost its settings.
     pub(super) fn orphan(&self) -> Option<Slot> {
         // Rows that cannot be read fail the next round.
-        let has_packs = |slot: &Slot| slot.has_rows(self.node.ledger(), Table::Pack, &[]).unwrap_or(false);
-        Slot::all().find(|slot| has_packs(slot) && !slot.is_used(self.node.root()))
+        let has_packs = |slot: &Slot| slot.has_rows(&self.ledger, Table::Pack, &[]).unwrap_or(false);
+        Slot::all().find(|slot| has_packs(slot) && !slot.is_used(&self.root))
     }
 
     /// The store that a request is about, unless it is a new one. Without a name, that is the one at its address, or else `main`.
     fn meant(&self, request: &AddOffsite, address: &Address) -> Result<Option<Settings>> {
-        let root = self.node.root();
+        let root = &self.root;
         let mut all = self.all().iter().map(Backup::settings).collect::<Result<Vec<Settings>>>()?;
         if let Some(name) = request.name.as_deref().map(settings::checked_name).transpose()? {
             return Ok(all.into_iter().find(|settings| settings.name == name));
@@ -68,11 +69,11 @@ impl Offsite<'_> {
             && let store =
                 Store::new(&Settings::new(address, None, None)?, None, &Recovery::load(root)?, Arc::new(|| false))?
             && let Some(writer) = reattach::last_writer(&store, address)?
-            && let Some(found) = identity::store_of(root, self.node.ledger(), writer)?
+            && let Some(found) = identity::store_of(root, &self.ledger, writer)?
         {
             return Ok(Some(found));
         }
-        let names = crate::error::listed(&Vec::from_iter(all.iter().map(|settings| settings.name.clone())));
+        let names = wizefs_api::error::listed(&Vec::from_iter(all.iter().map(|settings| settings.name.clone())));
         all.retain(|settings| settings.store == address.to_string());
         match all.pop().filter(|_| all.is_empty()) {
             Some(only) => Ok(Some(only)),
@@ -82,7 +83,7 @@ impl Offsite<'_> {
     }
 
     fn free_slot(&self) -> Result<Slot> {
-        let free = self.orphan().or_else(|| Slot::all().find(|slot| !slot.is_used(self.node.root())));
+        let free = self.orphan().or_else(|| Slot::all().find(|slot| !slot.is_used(&self.root)));
         free.ok_or_else(|| {
             let error = Error::new(Kind::ConfigChange, format!("a root can have {} stores", Slot::COUNT));
             error.hint("wizefs offsite remove NAME ends one")
@@ -115,14 +116,14 @@ impl Offsite<'_> {
                 Some(Credentials::parse(text.as_bytes(), None).map_err(|why| Credentials::unusable("the key", &why))?)
             }
             // A folder needs none, and S3 says that it is missing.
-            None => old.and_then(|old| Credentials::load(self.node.root(), old).ok()),
+            None => old.and_then(|old| Credentials::load(&self.root, old).ok()),
         };
         Ok((settings, key))
     }
 
     /// All stores of a root have one key.
     fn recovery_for(&self, request: &AddOffsite) -> Result<Recovery> {
-        let (root, log) = (self.node.root(), self.node.ledger().vkey());
+        let (root, log) = (&self.root, self.ledger.vkey());
         if settings::is_set(root) {
             return Recovery::load(root);
         }
@@ -142,7 +143,7 @@ impl Offsite<'_> {
         old: Option<&Settings>,
         (settings, store): (&Settings, &Store),
     ) -> Result<Addition> {
-        let (root, address) = (self.node.root(), settings.address()?);
+        let (root, address) = (&self.root, settings.address()?);
         let is_first = !settings::is_set(root);
         if is_first && request.recovery.is_none() {
             return Ok(Addition::New);
@@ -153,7 +154,7 @@ impl Offsite<'_> {
             // A disk in a drawer must not lose versions by an order that was given in its absence.
             let days = |settings: &Settings| settings.keep.unwrap_or(u32::MAX);
             if old.is_some_and(|old| days(settings) < days(old)) {
-                identity::expect_no_other(root, self.node.ledger(), settings.slot, store)?;
+                identity::expect_no_other(root, &self.ledger, settings.slot, store)?;
             }
             return Ok(Addition::Changed);
         }
@@ -165,7 +166,7 @@ impl Offsite<'_> {
                 _ => Err(reattach::unknown_place(&address, old)),
             };
         };
-        match identity::store_of(root, self.node.ledger(), writer)?.filter(|found| found.slot != settings.slot) {
+        match identity::store_of(root, &self.ledger, writer)?.filter(|found| found.slot != settings.slot) {
             Some(other) => Err(Error::new(Kind::ConfigChange, format!("{address} has the store {}", other.name))
                 .hint("each store needs its own disk, folder or prefix, so mount the other disk first")),
             None => Ok(Addition::Reattached),
@@ -173,10 +174,10 @@ impl Offsite<'_> {
     }
 
     /// Begin to send to a store. One that this root has used is continued, at any address.
-    pub(super) fn add(&self, request: &AddOffsite) -> Result<OffsiteAdded> {
-        let root = self.node.root();
-        crate::root::trial::expect_original(root.path())?;
-        let _changing = self.state.changing.lock();
+    pub fn add(&self, request: &AddOffsite) -> Result<OffsiteAdded> {
+        let root = &self.root;
+        wizefs_datadir::root::trial::expect_original(root.path())?;
+        let _changing = self.changing.lock();
         let old = self.meant(request, &Address::parse(&request.store)?)?;
         let (mut settings, key) = self.requested(request, old.as_ref())?;
         let (backup, address, recovery) = (self.at(settings.slot), settings.address()?, self.recovery_for(request)?);
@@ -210,10 +211,10 @@ impl Offsite<'_> {
         if has_moved {
             warnings.push(warning::store_moved());
         }
-        let present = if is_first { Versions::of(self.node).keep_present()? } else { Vec::new() };
+        let present = if is_first { self.versions.keep_present()? } else { Vec::new() };
         self.all().iter().for_each(Backup::forget_rounds);
 
-        let buckets = self.node.buckets()?;
+        let buckets = self.buckets.buckets()?;
         Ok(OffsiteAdded {
             v: api::V,
             new: old.is_none(),
@@ -231,8 +232,8 @@ impl Offsite<'_> {
     }
 
     /// Hand out the recovery file to a client that saves it, or has just done so.
-    pub(super) fn hand_out_recovery(&self) -> Result<api::OffsiteRecovery> {
-        let (root, _changing) = (self.node.root(), self.state.changing.lock());
+    pub fn hand_out_recovery(&self) -> Result<api::OffsiteRecovery> {
+        let (root, _changing) = (&self.root, self.changing.lock());
         self.expect_any()?;
         let recovery = Recovery::load(root)?.to_text().to_string();
         settings::remove_file(root, Slot::FIRST, settings::UNSAVED_FILE)?;
@@ -267,10 +268,10 @@ fn probe(store: &mut Store, settings: &mut Settings, addition: Addition) -> Resu
 
 impl Backup<'_> {
     fn save(&self, settings: &Settings, key: Option<&Credentials>, recovery: &Recovery, is_new: bool) -> Result<()> {
-        let root = self.node.root();
+        let root = &self.offsite.root;
         // The notes so far are about the other stores.
         if settings::is_set(root) {
-            notes::distribute(root, self.node.ledger())?;
+            notes::distribute(root, &self.offsite.ledger)?;
         }
         let mut all = Settings::readable(root);
         all.retain(|other| other.slot != self.slot);
@@ -286,7 +287,7 @@ impl Backup<'_> {
 
     /// Take a new store with its first step.
     fn begin(&self, store: &Store, address: &Address, stop: &Stop, save: impl FnOnce() -> Result<()>) -> Result<()> {
-        let (_writing, ledger) = (self.lock(stop)?, self.node.ledger());
+        let (_writing, ledger) = (self.lock(stop)?, &self.offsite.ledger);
         if !self.remote().stored()?.is_empty() {
             let error = Error::new(Kind::ConfigChange, "this root still counts on an earlier store");
             return Err(error.hint("wizefs offsite remove ends that"));

@@ -1,8 +1,8 @@
 //! Which packs a check reads. Each pack belongs to one of twelve shares, and those that were read longest ago come first.
 
-use crate::clock::{WEEK, age};
-use crate::offsite::format::PackName;
 use serde::{Deserialize, Serialize};
+use wizefs_api::clock::{WEEK, age};
+use wizefs_stores::format::PackName;
 
 const COUNT: usize = 12;
 /// A check reads further shares until it has this many bytes, so a small store is read completely.

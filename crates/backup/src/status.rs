@@ -1,21 +1,22 @@
 //! What the stores have. None is asked.
 
-use super::journal::Position;
-use super::{Backup, Offsite};
-use crate::api::{self, OffsiteStatus, OffsiteStore};
-use crate::error::Result;
-use crate::node::{Role, snapshots};
-use crate::offsite;
-use crate::root::trial;
+use crate::Offsite;
+use crate::backup::Backup;
+use crate::journal::Position;
+use wizefs_api::error::Result;
+use wizefs_api::{self as api, OffsiteStatus, OffsiteStore};
+use wizefs_datadir::root::trial;
+use wizefs_storage::buckets::snapshots;
+use wizefs_storage::run_mode::RunMode;
 
-impl Offsite<'_> {
+impl Offsite {
     fn empty_status(&self) -> OffsiteStatus {
-        let trial = trial::is_trial(self.node.root().path());
-        OffsiteStatus { v: api::V, sending: self.node.role() != Role::Command && !trial, ..OffsiteStatus::default() }
+        let trial = trial::is_trial(self.root.path());
+        OffsiteStatus { v: api::V, sending: self.run_mode != RunMode::Command && !trial, ..OffsiteStatus::default() }
     }
 
     /// The status of the most current store, with a list of all.
-    pub(crate) fn status(&self) -> Result<OffsiteStatus> {
+    pub fn status(&self) -> Result<OffsiteStatus> {
         let all = self.all().iter().map(|backup| backup.status()).collect::<Result<Vec<OffsiteStatus>>>()?;
         Ok(self.most_current(all))
     }
@@ -31,15 +32,15 @@ impl Offsite<'_> {
 
 impl Backup<'_> {
     pub(super) fn status(&self) -> Result<OffsiteStatus> {
-        let (ledger, settings) = (self.node.ledger(), self.settings()?);
+        let (ledger, settings) = (&self.offsite.ledger, self.settings()?);
         let (position, health) = (Position::load(ledger, self.slot)?, self.health()?);
         let (bytes, only_there) = self.remote().bytes()?;
         let next = position.height.map(|height| ledger.block(height + 1)).transpose()?;
         let waits_since_us = next.map_or(Some(position.time_us), |next| next.map(|block| block.header.time_us));
-        let waits_since_us = waits_since_us.or_else(|| self.node.stalled_since_us());
+        let waits_since_us = waits_since_us.or_else(|| self.offsite.chain.stalled_since_us());
         let stored = position.height.map(|height| ledger.block(height)).transpose()?;
 
-        let suspect = offsite::damaged("a pack in the store is damaged".to_owned());
+        let suspect = wizefs_stores::damaged("a pack in the store is damaged".to_owned());
         let suspect = self.remote().has_suspects(None)?.then(|| api::ErrorBody::from(&suspect).error);
         let is_on_leave = self.is_on_leave(&health);
         let problem = health.stopped.or(health.failure.filter(|_| !is_on_leave)).or(suspect).or(health.damage);
@@ -62,7 +63,11 @@ impl Backup<'_> {
 
         Ok(OffsiteStatus {
             store: Some(store.store.clone()),
-            snapshots: snapshots::latest_of(self.node, None, stored.flatten().map_or(0, |it| it.header.log_size))?,
+            snapshots: snapshots::latest_of(
+                &self.offsite.buckets,
+                None,
+                stored.flatten().map_or(0, |it| it.header.log_size),
+            )?,
             block: store.block,
             time: store.time.clone(),
             bytes: store.bytes,
@@ -73,11 +78,11 @@ impl Backup<'_> {
             tested: store.tested.clone(),
             all_read: health.shares.all_read_us().map(api::time_of),
             waiting: store.waiting.clone(),
-            trial: trial::is_trial(self.node.root().path()),
+            trial: trial::is_trial(self.offsite.root.path()),
             problem: store.problem.clone(),
             same_disk: store.same_disk,
             stores: vec![store],
-            ..Offsite::of(self.node).empty_status()
+            ..self.offsite.empty_status()
         })
     }
 }

@@ -1,15 +1,15 @@
 //! The list of all stores, which each of them gets as a small file. So a rescued root knows the others. It has no keys.
 
-use super::journal::{Health, Position};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::offsite::format::{SmallFile, Writer};
-use crate::offsite::recovery::Place;
-use crate::offsite::settings::Settings;
-use crate::offsite::{Slot, identity};
-use crate::root::Root;
+use crate::journal::{Health, Position};
 use serde::{Deserialize, Serialize};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::Root;
 use wizefs_ledger::Ledger;
+use wizefs_stores::format::{SmallFile, Writer};
+use wizefs_stores::recovery::Place;
+use wizefs_stores::settings::Settings;
+use wizefs_stores::{Slot, identity};
 
 /// Its name among the small files.
 pub(super) const FILE: &str = "stores";

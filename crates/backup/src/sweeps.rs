@@ -1,13 +1,14 @@
 //! Begins a round: lets the packs of the store follow erasures, deleted buckets and `--keep`.
 
-use super::journal::{Journal, write};
-use super::round;
-use crate::api::ErrorBody;
-use crate::error::{Error, Kind, Result};
-use crate::node::versions::{Consent, Outflow, Uploader, Versions};
-use crate::offsite::notes::{self, Erased};
-use crate::offsite::waiting::{Reason, Waiting};
+use crate::journal::{Journal, write};
+use crate::round;
+use wizefs_api::ErrorBody;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::{BucketId, Row};
+use wizefs_storage::versions::outflow::{Outflow, Uploader};
+use wizefs_storage::versions::store_sweep::Consent;
+use wizefs_stores::notes::{self, Erased};
+use wizefs_stores::waiting::{Reason, Waiting};
 
 /// Uploads the packs that a sweep rewrites. A full store takes none, and needs the sweep most.
 struct Relief<'j, 'a>(&'j mut Journal<'a>);
@@ -73,14 +74,14 @@ impl Journal<'_> {
     /// A bucket whose sweep fails is a problem, and is sent all the same.
     pub(super) fn sweep(&mut self, consent: &dyn Fn(&BucketId) -> Consent) -> Result<()> {
         let (backup, remote) = (self.backup, self.backup.remote());
-        notes::distribute(backup.node.root(), self.ledger())?;
+        notes::distribute(&backup.offsite.root, self.ledger())?;
         let all = remote.all()?;
         all.values().try_for_each(|packs| packs.evict_all())?;
         self.note_return()?;
 
         let mut failure: Option<Error> = None;
         for (id, packs) in all {
-            if !Versions::of(backup.node).has_versions(&id) {
+            if !backup.offsite.versions.has_versions(&id) {
                 if packs.bytes() > 0 {
                     // Its 30 days begin only now.
                     self.expect_there()?;
@@ -109,7 +110,7 @@ impl Journal<'_> {
         let notes = Erased::buckets(self.ledger(), self.backup.slot)?;
         let announced = self.backup.remote().leaving()?;
         let is_done = |id: &&BucketId| {
-            !Versions::of(self.backup.node).has_versions(id) && announced.iter().all(|(waiting, _)| waiting != *id)
+            !self.backup.offsite.versions.has_versions(id) && announced.iter().all(|(waiting, _)| waiting != *id)
         };
         for id in notes.iter().filter(is_done) {
             let notes = Erased::all(self.ledger(), self.backup.slot, Some(id))?;

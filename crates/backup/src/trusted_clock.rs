@@ -1,8 +1,8 @@
 //! The time by which the waits of the store end. It follows the system clock, but a jump of that counts only when it has lasted.
 
-use crate::clock::{DAY, HOUR, age};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::time::Duration;
+use wizefs_api::clock::{DAY, HOUR, age};
 
 /// A smaller change of the clock is no jump.
 const JUMP: Duration = Duration::from_secs(2 * DAY.as_secs());

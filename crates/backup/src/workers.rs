@@ -1,9 +1,9 @@
 //! Runs requests to the store side by side.
 
-use crate::error::{Error, Kind, Result};
-use crate::parallel;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_runner::parallel;
 
 /// The requests that are made at once. Each may have a pack in memory twice.
 const WORKERS: usize = 3;
@@ -16,7 +16,7 @@ pub(super) fn each<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> Result<T>
 }
 
 /// Do `work` on another thread, and call `report` from time to time meanwhile.
-pub(super) fn beside<T: Send>(work: impl FnOnce() -> Result<T> + Send, report: impl Fn()) -> Result<T> {
+pub fn beside<T: Send>(work: impl FnOnce() -> Result<T> + Send, report: impl Fn()) -> Result<T> {
     let (sender, receiver) = channel();
     std::thread::scope(|scope| {
         scope.spawn(move || sender.send(work()).is_ok());

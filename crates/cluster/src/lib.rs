@@ -14,6 +14,8 @@
 //! 4. Every node checks the whole block, and writes it in one batch with raft's `applied`. A block that has only values is synced
 //!    with the next write, because a majority has it and nothing outside the ledger follows it.
 
+#![warn(missing_docs)]
+
 mod blocks;
 mod cluster;
 mod contacts;
@@ -36,7 +38,7 @@ mod unsynced;
 mod window;
 
 #[cfg(test)]
-#[path = "../../tests/it/seed.rs"]
+#[path = "../../../tests/it/seed.rs"]
 mod seed;
 
 pub use cluster::{Cluster, Listener, Timing, blocks_after};

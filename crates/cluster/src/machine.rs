@@ -237,7 +237,7 @@ impl RaftStateMachine<Types> for Chain {
         Ok(Box::default())
     }
 
-    /// Only save the new position: [`crate::Cluster::answer`] has already fetched the blocks.
+    /// Only save the new position: `Cluster::answer` has already fetched the blocks.
     async fn install_snapshot(
         &mut self,
         meta: &SnapshotMeta<u64, openraft::EmptyNode>,

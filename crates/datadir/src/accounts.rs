@@ -1,12 +1,12 @@
 //! The accounts of this machine: their names and their groups. They may come from a directory service that does not answer.
 
-use crate::error::{Error, Kind, Result};
 use nix::unistd::{Gid, User, getgrouplist};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::ffi::CString;
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::Credentials;
 
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -19,7 +19,7 @@ const NO_GROUP: u32 = 65534;
 static NAMES: Mutex<BTreeMap<u32, (Instant, Option<String>)>> = Mutex::new(BTreeMap::new());
 
 /// The name of an account. If the system does not answer in time, it is the last known one.
-pub(super) fn name_of(uid: u32) -> Option<String> {
+pub fn name_of(uid: u32) -> Option<String> {
     let known = NAMES.lock().get(&uid).cloned();
     if let Some((_, name)) = known.as_ref().filter(|(since, _)| since.elapsed() < FRESH) {
         return name.clone();
@@ -37,16 +37,16 @@ fn look_up(uid: u32) -> Option<String> {
 
 /// An account of this machine, as the system knows it now.
 #[derive(Debug, Clone)]
-pub(crate) struct Account {
+pub struct Account {
     /// Its name, or its number if it has none.
-    pub(crate) name: String,
+    pub name: String,
     /// The group of its new files.
-    pub(crate) gid: u32,
-    pub(crate) credentials: Credentials,
+    pub gid: u32,
+    pub credentials: Credentials,
 }
 
 impl Account {
-    pub(crate) fn named(name: &str) -> Result<Account> {
+    pub fn named(name: &str) -> Result<Account> {
         match User::from_name(name) {
             Ok(Some(user)) => Account::of(user),
             _ => Err(Error::new(Kind::Usage, format!("this machine has no account {name:?}")).without_hint()),
@@ -54,7 +54,7 @@ impl Account {
     }
 
     /// A user id that the system does not list is in no group.
-    pub(crate) fn numbered(uid: u32) -> Result<Account> {
+    pub fn numbered(uid: u32) -> Result<Account> {
         let Some(user) = User::from_uid(uid.into()).map_err(|error| lookup_error(&uid.to_string(), error))? else {
             let credentials = Credentials { uid, groups: Vec::new() };
             return Ok(Account { name: uid.to_string(), gid: NO_GROUP, credentials });
@@ -70,7 +70,7 @@ impl Account {
     }
 
     /// Whether the node can give files to this account. That needs root, unless it is the node's own.
-    pub(crate) fn can_own_uploads(&self) -> bool {
+    pub fn can_own_uploads(&self) -> bool {
         let own = rustix::process::geteuid();
         own.is_root() || own.as_raw() == self.credentials.uid
     }

@@ -16,7 +16,7 @@ pub(crate) fn replace_file(path: &Path, bytes: &[u8], mode: u32) -> io::Result<(
 }
 
 /// Give a complete file its name in `folder`. A file of that name is replaced only with `force`.
-pub(crate) fn rename(folder: BorrowedFd<'_>, temporary: &Path, name: &Path, force: bool) -> io::Result<()> {
+pub fn rename(folder: BorrowedFd<'_>, temporary: &Path, name: &Path, force: bool) -> io::Result<()> {
     let flags = if force { RenameFlags::empty() } else { RenameFlags::NOREPLACE };
     Ok(match rustix::fs::renameat_with(folder, temporary, folder, name, flags) {
         // Not every file system has this flag. A hard link does not replace a file either, but not every one has those.
@@ -32,8 +32,8 @@ pub(crate) fn rename(folder: BorrowedFd<'_>, temporary: &Path, name: &Path, forc
 }
 
 /// A hidden name. It is random, because a killed command may have left a file, and process ids repeat.
-pub(crate) fn temporary_name(purpose: &str) -> io::Result<String> {
-    Ok(format!(".wizefs-{purpose}-{:016x}", u64::from_le_bytes(crate::random::bytes()?)))
+pub fn temporary_name(purpose: &str) -> io::Result<String> {
+    Ok(format!(".wizefs-{purpose}-{:016x}", u64::from_le_bytes(wizefs_api::random::bytes()?)))
 }
 
 fn create_new(path: &Path, mode: u32) -> io::Result<File> {
@@ -41,7 +41,7 @@ fn create_new(path: &Path, mode: u32) -> io::Result<File> {
 }
 
 /// An empty file on the disk of `folder`, of which nothing stays after a crash.
-pub(crate) fn nameless_file(folder: &Path) -> io::Result<File> {
+pub fn nameless_file(folder: &Path) -> io::Result<File> {
     match rustix::fs::open(folder, OFlags::TMPFILE | OFlags::RDWR | OFlags::CLOEXEC, Mode::RUSR | Mode::WUSR) {
         // Not every file system has this flag.
         Err(Errno::OPNOTSUPP) => {}
@@ -55,7 +55,7 @@ pub(crate) fn nameless_file(folder: &Path) -> io::Result<File> {
 }
 
 /// A new file or folder under a temporary name. It is removed unless it is committed.
-pub(crate) struct Replacement {
+pub struct Replacement {
     temporary: PathBuf,
     /// `None` once the content is on the disk.
     unsynced: Option<File>,
@@ -68,7 +68,7 @@ impl Replacement {
     }
 
     /// Write the content to a new file. A file that a crash left there is removed first, because it may have another mode.
-    pub(crate) fn write(temporary: &Path, bytes: &[u8], mode: u32) -> io::Result<Replacement> {
+    pub fn write(temporary: &Path, bytes: &[u8], mode: u32) -> io::Result<Replacement> {
         let create = || create_new(temporary, mode);
         let mut file = match create() {
             Err(e) if e.kind() == ErrorKind::AlreadyExists => fs::remove_file(temporary).and_then(|()| create())?,
@@ -81,12 +81,12 @@ impl Replacement {
     }
 
     /// The same under a random name, for a path that other processes may write too.
-    pub(crate) fn write_beside(path: &Path, bytes: &[u8], mode: u32) -> io::Result<Replacement> {
+    pub fn write_beside(path: &Path, bytes: &[u8], mode: u32) -> io::Result<Replacement> {
         Replacement::write(&path.with_file_name(temporary_name("new")?), bytes, mode)
     }
 
     /// An empty file that only its owner can read, and its handle.
-    pub(crate) fn file_beside(path: &Path, purpose: &str) -> io::Result<(Replacement, File)> {
+    pub fn file_beside(path: &Path, purpose: &str) -> io::Result<(Replacement, File)> {
         let temporary = path.with_file_name(temporary_name(purpose)?);
         let file = create_new(&temporary, 0o600)?;
 
@@ -96,7 +96,7 @@ impl Replacement {
     }
 
     /// An empty folder that only its owner can read.
-    pub(crate) fn folder_beside(path: &Path, purpose: &str) -> io::Result<Replacement> {
+    pub fn folder_beside(path: &Path, purpose: &str) -> io::Result<Replacement> {
         let temporary = path.with_file_name(temporary_name(purpose)?);
         DirBuilder::new().mode(0o700).create(&temporary)?;
 
@@ -105,12 +105,12 @@ impl Replacement {
         Ok(replacement)
     }
 
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         &self.temporary
     }
 
     /// Give the content its name durably.
-    pub(crate) fn commit(mut self, path: &Path) -> io::Result<()> {
+    pub fn commit(mut self, path: &Path) -> io::Result<()> {
         self.sync()?;
         fs::rename(&self.temporary, path)?;
         self.is_committed = true;
@@ -118,14 +118,14 @@ impl Replacement {
     }
 
     /// The same, unless the name is taken.
-    pub(crate) fn commit_new(self, path: &Path) -> io::Result<()> {
+    pub fn commit_new(self, path: &Path) -> io::Result<()> {
         self.sync()?;
         self.rename_new(path)?;
         sync_folder_of(path)
     }
 
     /// Give the content a name that is not taken, without waiting for the disk.
-    pub(crate) fn rename_new(mut self, path: &Path) -> io::Result<()> {
+    pub fn rename_new(mut self, path: &Path) -> io::Result<()> {
         rename(CWD, &self.temporary, path, false)?;
         self.is_committed = true;
         Ok(())

@@ -5,13 +5,10 @@
 //! true, "names": ["node.example"], "insecure": false}`. The stamp applies to a chain that does not exist yet. `peer-listen` is
 //! noted there by the first `invite` or `join`.
 
-pub(crate) mod autostart;
-pub(crate) mod file;
+pub mod autostart;
+pub mod file;
 
-use crate::api::{NodeStatus, Status};
 use crate::atomic_file::replace_file;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
 use crate::service::{self, PACKAGED_ROOT};
 use crate::socket_owner::listening_user;
 use clap::builder::FalseyValueParser;
@@ -21,11 +18,13 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{NodeStatus, Status};
 use wizefs_ledger::{DEFAULT_STAMP_BITS, MAX_STAMP_BITS};
 
 /// The default address of REST (the port of the predecessor).
 pub(crate) const DEFAULT_LISTEN: &str = "127.0.0.1:13000";
-
 /// The default address of gRPC (the port of the predecessor).
 pub(crate) const DEFAULT_GRPC_LISTEN: &str = "127.0.0.1:10000";
 
@@ -138,7 +137,7 @@ impl ListenArgs {
     }
 
     /// The same options as arguments.
-    pub(crate) fn to_args(&self) -> Vec<OsString> {
+    pub fn to_args(&self) -> Vec<OsString> {
         let flags = [
             ("listen", self.listen),
             ("grpc-listen", self.grpc_listen),
@@ -240,7 +239,7 @@ pub struct Config {
 
 impl Config {
     /// The root folder that `--root`, or its absence, means.
-    pub(crate) fn root_for(flag: Option<&Path>) -> Result<PathBuf> {
+    pub fn root_for(flag: Option<&Path>) -> Result<PathBuf> {
         let chosen = resolve_root(flag, std::env::var_os("HOME").map(PathBuf::from));
         let is_packaged = flag.is_none()
             && rustix::process::geteuid().is_root()
@@ -389,7 +388,7 @@ fn resolve_root(given: Option<&Path>, home: Option<PathBuf>) -> Result<PathBuf> 
 }
 
 /// The error for a configuration file that cannot be understood.
-pub(crate) fn unreadable(path: &Path, problem: &dyn fmt::Display) -> Error {
+pub fn unreadable(path: &Path, problem: &dyn fmt::Display) -> Error {
     Error::new(Kind::ConfigParse, format!("cannot understand {}: {problem}", path.display()))
 }
 
@@ -399,7 +398,7 @@ fn from_file(root: &Path, text: Option<&str>, default: &str) -> Result<Listen> {
 }
 
 /// Replace a file with settings or keys.
-pub(crate) fn save(path: &Path, bytes: &[u8], mode: u32) -> Result<()> {
+pub fn save(path: &Path, bytes: &[u8], mode: u32) -> Result<()> {
     replace_file(path, bytes, mode)
         .map_err(|e| Error::io(Kind::ConfigSave, format!("cannot save {}", path.display()), &e))
 }

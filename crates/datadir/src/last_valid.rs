@@ -9,18 +9,18 @@ use std::path::{Path, PathBuf};
 /// Keeps an older content from replacing a newer one.
 static WRITING: Mutex<()> = Mutex::new(());
 
-pub(crate) fn copy_of(file: &Path) -> PathBuf {
+pub fn copy_of(file: &Path) -> PathBuf {
     file.with_added_extension("last-valid")
 }
 
 /// Remember the valid content of a file, or that it has none.
-pub(crate) fn keep(file: &Path, content: Option<&[u8]>) {
+pub fn keep(file: &Path, content: Option<&[u8]>) {
     let _writing = WRITING.lock();
     update(&copy_of(file), content);
 }
 
 /// Read a file. If it is valid, update its copy. If it is damaged, return the copy instead, unless that is missing or damaged too.
-pub(crate) fn read(file: &Path, is_valid: fn(&[u8]) -> bool) -> io::Result<Option<Vec<u8>>> {
+pub fn read(file: &Path, is_valid: fn(&[u8]) -> bool) -> io::Result<Option<Vec<u8>>> {
     let _writing = WRITING.lock();
     let copy = copy_of(file);
 

@@ -1,20 +1,19 @@
 //! Reads a passphrase from a file, another program, or the terminal, and knows the forms in which it may have been used.
 
 mod stored;
-mod strength;
+pub mod strength;
 
-pub(crate) use strength::weakness;
+pub use strength::weakness;
 
-use crate::error::{Error, Kind, Result};
-use crate::terminal::Terminal;
 use crate::text_file;
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use rustix::process::{Signal, getpid, kill_process};
 use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use std::fs::File;
 use std::io::{IsTerminal, Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
+use wizefs_api::error::{Error, Kind, Result};
 use zeroize::Zeroizing;
 
 /// The longest passphrase, in bytes.
@@ -26,37 +25,26 @@ const ENOUGH: usize = 2 * (MOST + 4);
 /// The longest line that a terminal returns, in bytes.
 const LINE: usize = 4096;
 
-/// Ways to give a passphrase.
-#[derive(Debug, Clone, Default, clap::Args)]
-pub(crate) struct PassArgs {
-    /// Read the passphrase from the first line of FILE
-    #[arg(long, value_name = "FILE", env = "WIZEFS_PASSFILE", hide_env = true, conflicts_with = "extpass")]
-    pub(crate) passfile: Option<PathBuf>,
-    /// Take the first line that COMMAND prints as the passphrase; it is run without a shell
-    #[arg(long, value_name = "COMMAND", env = "WIZEFS_EXTPASS", hide_env = true)]
-    pub(crate) extpass: Option<String>,
-}
-
 /// Bytes that are wiped from memory when they are dropped.
-pub(crate) type Secret = Zeroizing<Vec<u8>>;
+pub type Secret = Zeroizing<Vec<u8>>;
 
 /// A passphrase as it was given.
-pub(crate) struct Passphrase {
-    given: Secret,
+pub struct Passphrase {
+    pub given: Secret,
     /// The same as text, without the byte-order mark and the blanks at the end.
     text: Zeroizing<String>,
     /// The text with those blanks.
-    line: Zeroizing<String>,
-    is_unicode: bool,
+    pub line: Zeroizing<String>,
+    pub is_unicode: bool,
     /// Its line is text without any guess about the encoding.
     is_text: bool,
     /// Its file or program has more than the passphrase.
-    is_followed: bool,
+    pub is_followed: bool,
 }
 
 impl Passphrase {
     /// Create a passphrase from the bytes `given`. Its text is the first line of `content`.
-    pub(crate) fn new(given: Secret, content: &[u8]) -> Passphrase {
+    pub fn new(given: Secret, content: &[u8]) -> Passphrase {
         let (line, is_unicode) = stored::first_line(content);
         let text = Zeroizing::new(line.trim_end().to_owned());
         let is_flawless = |line: &str| !line.contains(['\0', char::REPLACEMENT_CHARACTER]);
@@ -76,7 +64,7 @@ impl Passphrase {
 
     /// The forms in which it may have been used before, each once: as it was given, as text, with accents joined to their letters
     /// (as most systems type them), and with separate accents (as macOS stores them).
-    pub(crate) fn forms(&self) -> Vec<Secret> {
+    pub fn forms(&self) -> Vec<Secret> {
         let text = self.text.as_bytes().to_vec();
         let composed = self.composed().as_bytes().to_vec();
         let apart = DecomposingNormalizerBorrowed::new_nfd().normalize(&self.text).into_owned().into_bytes();
@@ -90,7 +78,7 @@ impl Passphrase {
     }
 
     /// The form that protects something new. All ways to save or type the passphrase lead to this form.
-    pub(crate) fn for_new(&self) -> Secret {
+    pub fn for_new(&self) -> Secret {
         match self.is_unicode && !self.text.is_empty() {
             true => Zeroizing::new(self.composed().as_bytes().to_vec()),
             false => self.given.clone(),
@@ -101,7 +89,7 @@ impl Passphrase {
     ///
     /// # Errors
     /// Those of `open`. If all forms are wrong, the error for the first one.
-    pub(crate) fn open<T, E>(
+    pub fn open<T, E>(
         &self,
         is_wrong: impl Fn(&E) -> bool,
         mut open: impl FnMut(&[u8]) -> std::result::Result<T, E>,
@@ -118,7 +106,7 @@ impl Passphrase {
     }
 
     /// Refuse a new passphrase whose encoding would be a guess. Returns a warning if it is not text at all, such as a random key.
-    fn check_encoding(&self, from: &str) -> Result<Option<String>> {
+    pub fn check_encoding(&self, from: &str) -> Result<Option<String>> {
         if !self.is_unicode {
             return Ok(Some(format!(
                 "{from} is not UTF-8, so only these very bytes are the passphrase. To be able to type it, save it as UTF-8"
@@ -131,66 +119,8 @@ impl Passphrase {
         Ok(None)
     }
 
-    fn composed(&self) -> Zeroizing<String> {
+    pub fn composed(&self) -> Zeroizing<String> {
         Zeroizing::new(ComposingNormalizerBorrowed::new_nfc().normalize(&self.text).into_owned())
-    }
-}
-
-impl PassArgs {
-    /// Whether a passphrase was given on the command line.
-    pub(crate) fn is_given(&self) -> bool {
-        self.passfile.is_some() || self.extpass.is_some()
-    }
-
-    /// The passphrase, from the terminal if it was not given otherwise.
-    ///
-    /// # Errors
-    /// [`Kind::Passphrase`] if there is none, or no terminal to ask for it.
-    pub(crate) fn read(&self, what: &str) -> Result<Passphrase> {
-        match (&self.passfile, &self.extpass) {
-            (Some(path), _) => of_file(path),
-            (None, Some(command)) => of_program(command),
-            (None, None) => of_terminal(&format!("Passphrase of {what}: ")),
-        }
-    }
-
-    /// A new passphrase, which the user types twice. If it is weak, or may not be what the user means, a warning is printed.
-    ///
-    /// # Errors
-    /// As [`PassArgs::read`]; [`Kind::Passphrase`] if the two differ, or if it is certainly not the secret that the user means.
-    pub(crate) fn read_new(&self, what: &str) -> Result<Secret> {
-        self.read_twice(what).map(|passphrase| passphrase.for_new())
-    }
-
-    /// As [`PassArgs::read_new`], for the program age. That tidies nothing, so neither does this.
-    pub(crate) fn read_exact(&self, what: &str) -> Result<Secret> {
-        let passphrase = self.read_twice(what)?;
-        if passphrase.line != passphrase.composed() {
-            let warning = "the passphrase ends with a blank or has a separate accent, and age needs it exactly so";
-            Terminal::new(false, false).alert(warning);
-        }
-        Ok(if passphrase.is_unicode { Zeroizing::new(passphrase.line.as_bytes().to_vec()) } else { passphrase.given })
-    }
-
-    fn read_twice(&self, what: &str) -> Result<Passphrase> {
-        let of_command = self.extpass.as_deref().filter(|_| self.passfile.is_none()).map(strength::check_command);
-        let of_command = of_command.transpose()?.flatten();
-        let first = self.read(what)?;
-        if !self.is_given() && of_terminal("Again: ")?.given != first.given {
-            return Err(Error::new(Kind::Passphrase, "the passphrases do not match"));
-        }
-        let secret = first.for_new();
-        let from =
-            self.passfile.as_ref().map_or("the output of --extpass".to_owned(), |path| path.display().to_string());
-        let of_encoding = first.check_encoding(if self.is_given() { &from } else { "the terminal's input" })?;
-        let of_rest = first.is_followed.then(|| strength::check_first_line(&secret, &from)).transpose()?;
-        let out = Terminal::new(false, false);
-        [of_command, of_encoding.as_deref(), of_rest.as_deref()]
-            .into_iter()
-            .flatten()
-            .for_each(|warning| out.alert(warning));
-        out.hear(weakness(&secret));
-        Ok(first)
     }
 }
 
@@ -198,7 +128,7 @@ impl PassArgs {
 ///
 /// # Errors
 /// [`Kind::Passphrase`] if it cannot be read.
-pub(crate) fn read_secret(prompt: &str) -> Result<Secret> {
+pub fn read_secret(prompt: &str) -> Result<Secret> {
     let cannot = |e: std::io::Error| Error::io(Kind::Passphrase, "cannot read standard input", &e);
     if std::io::stdin().is_terminal() {
         ask(prompt).map_err(cannot)?
@@ -207,13 +137,13 @@ pub(crate) fn read_secret(prompt: &str) -> Result<Secret> {
     }
 }
 
-fn of_file(path: &Path) -> Result<Passphrase> {
+pub fn of_file(path: &Path) -> Result<Passphrase> {
     let cannot = |e: std::io::Error| Error::io(Kind::Passphrase, format!("cannot read {}", path.display()), &e);
     let bytes = File::open(path).and_then(beginning).map_err(cannot)?;
     first_line(bytes, &path.display().to_string())
 }
 
-fn of_program(command: &str) -> Result<Passphrase> {
+pub fn of_program(command: &str) -> Result<Passphrase> {
     let mut words = command.split_whitespace();
     let program = words.next().ok_or_else(|| Error::new(Kind::Usage, "--extpass needs a command"))?;
     let explained =
@@ -235,7 +165,7 @@ fn of_program(command: &str) -> Result<Passphrase> {
 }
 
 /// Read as much as a passphrase can have.
-pub(crate) fn beginning(from: impl Read) -> std::io::Result<Secret> {
+pub fn beginning(from: impl Read) -> std::io::Result<Secret> {
     let mut bytes = Zeroizing::new(vec![0; ENOUGH]);
     let mut from = from.take(ENOUGH as u64);
     let mut length = 0;
@@ -251,7 +181,7 @@ pub(crate) fn beginning(from: impl Read) -> std::io::Result<Secret> {
     Ok(bytes)
 }
 
-fn of_terminal(prompt: &str) -> Result<Passphrase> {
+pub fn of_terminal(prompt: &str) -> Result<Passphrase> {
     if !std::io::stdin().is_terminal() {
         let error = Error::new(Kind::Passphrase, "a passphrase is needed, but there is no terminal to ask for it");
         return Err(error.hint("use --passfile FILE or --extpass COMMAND"));
@@ -296,78 +226,5 @@ fn first_line(bytes: Secret, from: &str) -> Result<Passphrase> {
         0 => none(format!("the first line of {from} is empty: it must hold the passphrase")),
         1..=MOST => Ok(Passphrase::new(Zeroizing::new(line.to_vec()), &bytes)),
         _ => none(format!("the first line of {from} is longer than a passphrase may be: {MOST} bytes")),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn passphrases_come_from_files_and_programs() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("p");
-        let check = |text: &str, expect: Option<&[u8]>| {
-            std::fs::write(&path, text).unwrap();
-            let found = PassArgs { passfile: Some(path.clone()), extpass: None }.read("x");
-            assert_eq!(found.ok().map(|found| found.given.to_vec()).as_deref(), expect, "{text:?}");
-        };
-        check("secret\nmore\n", Some(b"secret"));
-        check("with space\r\n", Some(b"with space"));
-        check("", None);
-        check("\nsecond", None);
-        check(&"x".repeat(1024), Some("x".repeat(1024).as_bytes()));
-        check(&("x".repeat(1024) + "\r\nmore"), Some("x".repeat(1024).as_bytes()));
-        check(&"x".repeat(1025), None);
-        let program = |command: &str| PassArgs { passfile: None, extpass: Some(command.into()) }.read_new("x");
-        assert_eq!(*program("echo secret").unwrap(), b"secret");
-        let long = PassArgs { passfile: None, extpass: Some("seq 1 100000".into()) }.read("x").unwrap();
-        assert_eq!(*long.for_new(), b"1", "the rest of its output is read, but not kept");
-        let endless = PassArgs { passfile: Some("/dev/zero".into()), extpass: None };
-        assert_eq!(endless.read("x").err().unwrap().kind, Kind::Passphrase);
-        assert_eq!(program("false").unwrap_err().kind, Kind::Passphrase);
-        assert_eq!(program("").unwrap_err().kind, Kind::Usage);
-    }
-    /// What was sealed with one form opens with every other one, and the exact bytes are tried first.
-    #[test]
-    fn a_passphrase_opens_what_was_sealed_with_another_form_of_it() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("p");
-        let read = |bytes: &[u8]| {
-            std::fs::write(&path, bytes).unwrap();
-            PassArgs { passfile: Some(path.clone()), extpass: None }.read("x").unwrap()
-        };
-        let (composed, apart) = ("\u{fc}ber alles ", "u\u{308}ber alles");
-        let wide: Vec<u8> = "\u{feff}\u{fc}ber alles\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let marked = format!("\u{feff}{apart}\r\n");
-        let ways: [&[u8]; 5] = [composed.as_bytes(), apart.as_bytes(), &wide, marked.as_bytes(), b"\xfcber alles\n"];
-        for given in ways {
-            let passphrase = read(given);
-            assert_eq!(passphrase.forms()[0], passphrase.given);
-            for sealed in [composed.trim_end(), apart] {
-                let opened =
-                    passphrase.open(|()| true, |form| if form == sealed.as_bytes() { Ok(()) } else { Err(()) });
-                assert!(opened.is_ok_and(|(_, form)| *form == sealed.as_bytes()), "{given:?} {sealed:?}");
-            }
-            let new = passphrase.for_new();
-            assert!(!passphrase.is_unicode || *new == composed.trim_end().as_bytes(), "{given:?}");
-        }
-        // An ordinary passphrase has only one form, because each attempt is slow.
-        assert_eq!(read(b"correct horse\n").forms().len(), 1);
-        assert_eq!(*read(b"\x80\xff\x01 \n").for_new(), b"\x80\xff\x01 ", "random bytes are no text");
-    }
-
-    #[test]
-    fn utf16_without_a_mark_opens_what_it_has_encrypted_but_protects_nothing_new() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("p");
-        let args = PassArgs { passfile: Some(path.clone()), extpass: None };
-        for order in [u16::to_le_bytes, u16::to_be_bytes] {
-            std::fs::write(&path, "\u{fc}ber alles\r\n".encode_utf16().flat_map(order).collect::<Vec<u8>>()).unwrap();
-            let passphrase = args.read("x").unwrap();
-            assert!(passphrase.forms().iter().any(|form| **form == "\u{fc}ber alles".as_bytes()));
-            assert_eq!(*passphrase.for_new(), "\u{fc}ber alles".as_bytes(), "commands send this form to the node");
-            assert_eq!(args.read_new("x").unwrap_err().kind, Kind::Passphrase);
-        }
     }
 }

@@ -1,6 +1,5 @@
 //! The recovery key of an encrypted bucket as text that people print and type back. FORMAT.md section 9.
 
-use crate::error::{Error, Kind, Result};
 use crate::text_file;
 use bech32::primitives::decode::CheckedHrpstring;
 use bech32::{Bech32m, Hrp};
@@ -8,6 +7,7 @@ use std::fs::File;
 use std::io::{Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::cipher::KEY_FILE_MAGIC;
 use wizefs_ledger::BucketKey;
 use zeroize::Zeroizing;
@@ -22,7 +22,7 @@ const GROUP: usize = 5;
 const FILE_BYTES: u64 = 4096;
 
 /// The content of a recovery file: one line.
-pub(crate) fn text(key: &BucketKey) -> Zeroizing<String> {
+pub fn text(key: &BucketKey) -> Zeroizing<String> {
     let encoded = bech32::encode_upper::<Bech32m>(Hrp::parse_unchecked(PREFIX), key.secret());
     let encoded = Zeroizing::new(encoded.expect("invariant: 32 bytes fit into Bech32m"));
     let mut text = Zeroizing::new(String::with_capacity(2 * encoded.len()));
@@ -40,7 +40,7 @@ pub(crate) fn text(key: &BucketKey) -> Zeroizing<String> {
 ///
 /// # Errors
 /// [`Kind::Passphrase`] for a typing error; [`Kind::Damaged`] if it is no recovery key at all.
-pub(crate) fn parse(bytes: &[u8], from: &str) -> Result<BucketKey> {
+pub fn parse(bytes: &[u8], from: &str) -> Result<BucketKey> {
     let none = || {
         let error = Error::new(Kind::Damaged, format!("{from} is no recovery key, or is damaged"));
         error.hint(format!("a recovery key begins with {PREFIX}1; wizefs.key is none, because it needs the passphrase"))
@@ -82,7 +82,7 @@ fn as_meant(typed: char) -> char {
 ///
 /// # Errors
 /// As [`parse`]; it cannot be read.
-pub(crate) fn load(path: &Path) -> Result<BucketKey> {
+pub fn load(path: &Path) -> Result<BucketKey> {
     let mut bytes = Zeroizing::new(Vec::with_capacity(FILE_BYTES as usize + 1));
     // The node must not wait for a pipe.
     let file = File::options().read(true).custom_flags(libc::O_NONBLOCK).open(path);
@@ -95,7 +95,7 @@ pub(crate) fn load(path: &Path) -> Result<BucketKey> {
 ///
 /// # Errors
 /// The file has something else, or cannot be written.
-pub(crate) fn save(key: &BucketKey, path: &Path) -> Result<()> {
+pub fn save(key: &BucketKey, path: &Path) -> Result<()> {
     if path.symlink_metadata().is_ok() {
         let text = format!("cannot write {}: the file exists, and is not the key of this bucket", path.display());
         let error = Error::new(Kind::Failed, text).hint("name a new file; this one may be the key of another bucket");

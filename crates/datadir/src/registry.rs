@@ -4,20 +4,19 @@
 //! that a crash leaves the old or the new text. A file that cannot be understood is an error with its name, and is never
 //! overwritten.
 
-use crate::api::{BucketRole, SiteNote};
 use crate::config::{self, unreadable};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
 use crate::text_file;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_api::{BucketRole, SiteNote};
 
 /// The format number in `wizefs.conf`.
 const CONF_VERSION: u32 = 1;
-
 /// What the releases before 0.4 print when they refuse `wizedb.conf`.
 const NOTICE: &str = "this data directory needs wizefs 0.4 or later; do not move this file away";
 
@@ -90,44 +89,44 @@ struct MountEntry {
 
 /// `buckets/ORIGIN/wizefs.conf`: what a bucket is.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct BucketConf {
+pub struct BucketConf {
     /// The program that created the bucket, for information only.
-    pub(crate) creator: String,
+    pub creator: String,
     /// Format of this file.
-    pub(crate) version: u32,
+    pub version: u32,
     /// The bucket's name.
-    pub(crate) origin: BucketName,
+    pub origin: BucketName,
     /// The absolute path of the backing. For a bucket with its own folder it is only information: the root folder may have been
     /// moved or copied, and a copy must not touch the files of the original.
-    pub(crate) originpath: PathBuf,
+    pub originpath: PathBuf,
     /// 1 loopback, 2 zip, 3 lz.
     #[serde(rename = "type")]
-    pub(crate) kind: u8,
+    pub kind: u8,
     /// The bucket's id: the transaction that created it, lower-case hex.
-    pub(crate) id: String,
+    pub id: String,
     /// The backing existed before, and belongs to the user.
     #[serde(default)]
-    pub(crate) adopted: bool,
+    pub adopted: bool,
     /// Not every file of an adopted directory or archive is in the ledger yet.
     #[serde(default)]
-    pub(crate) importing: bool,
+    pub importing: bool,
     /// The file with the passphrase of encrypted members; never the passphrase itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) passfile: Option<PathBuf>,
+    pub passfile: Option<PathBuf>,
     /// The folder that is being copied into an encrypted bucket, until the copy is complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) source: Option<PathBuf>,
+    pub source: Option<PathBuf>,
     /// How browsers get the bucket as a site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) site: Option<SiteNote>,
+    pub site: Option<SiteNote>,
     /// What the node keeps in the bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) role: Option<BucketRole>,
+    pub role: Option<BucketRole>,
 }
 
 impl BucketConf {
     /// The description of a new bucket.
-    pub(crate) fn new(origin: BucketName, kind: BucketKind, backing: PathBuf, adopted: bool) -> BucketConf {
+    pub fn new(origin: BucketName, kind: BucketKind, backing: PathBuf, adopted: bool) -> BucketConf {
         BucketConf {
             creator: concat!("wizefs ", env!("CARGO_PKG_VERSION")).to_owned(),
             version: CONF_VERSION,
@@ -148,7 +147,7 @@ impl BucketConf {
     ///
     /// # Errors
     /// [`Kind::ConfigParse`] for a number that this version does not know.
-    pub(crate) fn kind(&self) -> Result<BucketKind> {
+    pub fn kind(&self) -> Result<BucketKind> {
         BucketKind::of_number(self.kind).ok_or_else(|| {
             let text = format!("bucket {} has the unknown type {}", self.origin, self.kind);
             Error::new(Kind::ConfigParse, text)
@@ -158,7 +157,7 @@ impl BucketConf {
 
 /// The buckets of a root folder. The caller holds its lock.
 #[derive(Debug)]
-pub(crate) struct Registry {
+pub struct Registry {
     root: PathBuf,
     /// The content of the file, now or after the next change.
     db: Db,
@@ -175,7 +174,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigOpen`] if it cannot be read, [`Kind::ConfigParse`] if it cannot be understood.
-    pub(crate) fn open(root: &Path) -> Result<Registry> {
+    pub fn open(root: &Path) -> Result<Registry> {
         let path = root.join("wizedb.conf");
         let (db, has_notice) = match std::fs::read(&path) {
             Ok(text) => {
@@ -189,33 +188,33 @@ impl Registry {
     }
 
     /// Make the releases that know no format number refuse this data directory.
-    pub(crate) fn bar_unnumbered_releases(&mut self) -> Result<()> {
+    pub fn bar_unnumbered_releases(&mut self) -> Result<()> {
         if self.has_notice { Ok(()) } else { self.write(self.db.clone()) }
     }
 
     /// The names of all buckets, sorted.
-    pub(crate) fn names(&self) -> impl Iterator<Item = &BucketName> {
+    pub fn names(&self) -> impl Iterator<Item = &BucketName> {
         self.db.created.keys()
     }
 
     /// Whether this bucket exists.
-    pub(crate) fn contains(&self, name: &BucketName) -> bool {
+    pub fn contains(&self, name: &BucketName) -> bool {
         self.db.created.contains_key(name)
     }
 
     /// The folder with everything about the bucket: `buckets/ORIGIN`.
-    pub(crate) fn state_dir(&self, name: &BucketName) -> PathBuf {
+    pub fn state_dir(&self, name: &BucketName) -> PathBuf {
         self.root.join("buckets").join(name.as_str())
     }
 
     /// Create that folder. Only its owner can enter it, whatever modes the files in it have.
-    pub(crate) fn make_state_dir(&self, name: &BucketName) -> Result<()> {
+    pub fn make_state_dir(&self, name: &BucketName) -> Result<()> {
         let made = DirBuilder::new().recursive(true).mode(0o700).create(self.state_dir(name));
         made.map_err(|e| Error::io(Kind::Root, format!("cannot make the folder of {name}"), &e))
     }
 
     /// The backing of a bucket that has its own folder.
-    pub(crate) fn own_backing(&self, name: &BucketName, kind: BucketKind) -> PathBuf {
+    pub fn own_backing(&self, name: &BucketName, kind: BucketKind) -> PathBuf {
         let suffix = if name.as_str().ends_with(".zip") { "" } else { ".zip" };
         self.state_dir(name).join(match kind {
             BucketKind::Loopback => "data".to_owned(),
@@ -227,7 +226,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for its `wizefs.conf`.
-    pub(crate) fn bucket(&self, name: &BucketName) -> Result<BucketConf> {
+    pub fn bucket(&self, name: &BucketName) -> Result<BucketConf> {
         if !self.contains(name) {
             return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
         }
@@ -245,7 +244,7 @@ impl Registry {
     }
 
     /// The descriptions of all buckets, from memory. A bucket whose `wizefs.conf` is damaged is left out until that is repaired.
-    pub(crate) fn confs(&mut self) -> &BTreeMap<BucketName, BucketConf> {
+    pub fn confs(&mut self) -> &BTreeMap<BucketName, BucketConf> {
         if self.confs.len() < self.db.created.len() {
             let unread = self.names().filter(|name| !self.confs.contains_key(name));
             let read: Vec<_> = unread.filter_map(|name| Some((name.clone(), self.bucket(name).ok()?))).collect();
@@ -255,20 +254,20 @@ impl Registry {
     }
 
     /// Whether the bucket has its folder, but no `wizefs.conf` in it.
-    pub(crate) fn lacks_conf(&self, name: &BucketName) -> bool {
+    pub fn lacks_conf(&self, name: &BucketName) -> bool {
         let conf = std::fs::symlink_metadata(self.conf_path(name));
         self.state_dir(name).is_dir() && conf.is_err_and(|e| e.kind() == std::io::ErrorKind::NotFound)
     }
 
     /// The backing of the bucket, even if its `wizefs.conf` is damaged.
-    pub(crate) fn backing(&self, name: &BucketName) -> Option<PathBuf> {
+    pub fn backing(&self, name: &BucketName) -> Option<PathBuf> {
         let conf = self.bucket(name).ok().or_else(|| self.known(name, String::new()));
         Some(conf?.originpath)
     }
 
     /// What `wizedb.conf` knows about the bucket with this id. It does not know the passphrase file, or whether an import is
     /// finished. The contents of the bucket's folder show whether the backing is adopted.
-    pub(crate) fn known(&self, name: &BucketName, id: String) -> Option<BucketConf> {
+    pub fn known(&self, name: &BucketName, id: String) -> Option<BucketConf> {
         let created = self.db.created.get(name)?;
         let kind = BucketKind::of_number(created.kind)?;
         let own = self.own_backing(name, kind);
@@ -282,7 +281,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`]; [`Kind::ConfigChange`] for a path that JSON cannot contain. Then nothing has changed.
-    pub(crate) fn put_bucket(&mut self, conf: &BucketConf) -> Result<()> {
+    pub fn put_bucket(&mut self, conf: &BucketConf) -> Result<()> {
         text_of(&conf.originpath)?;
         self.confs.remove(&conf.origin);
         write_conf(&self.state_dir(&conf.origin), conf)?;
@@ -293,7 +292,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`]; [`Kind::Root`].
-    pub(crate) fn put_back(&mut self, conf: &BucketConf, folder: &Path) -> Result<()> {
+    pub fn put_back(&mut self, conf: &BucketConf, folder: &Path) -> Result<()> {
         write_conf(folder, conf)?;
         self.list_bucket(conf)?;
         let Err(e) = move_folder(folder, &self.state_dir(&conf.origin)) else { return Ok(()) };
@@ -316,7 +315,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`]; then nothing has changed.
-    pub(crate) fn remove_bucket(&mut self, name: &BucketName) -> Result<()> {
+    pub fn remove_bucket(&mut self, name: &BucketName) -> Result<()> {
         self.confs.remove(name);
         let mut db = self.db.clone();
         db.created.remove(name);
@@ -325,7 +324,7 @@ impl Registry {
     }
 
     /// Where the bucket was last mounted and not unmounted since, by this node or by one that was killed.
-    pub(crate) fn mountpoint(&self, name: &BucketName) -> Option<&Path> {
+    pub fn mountpoint(&self, name: &BucketName) -> Option<&Path> {
         let entry = self.db.mounted.get(&mount_key(name))?;
         Some(&entry.mountpointpath)
     }
@@ -334,7 +333,7 @@ impl Registry {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`]; [`Kind::ConfigChange`] for a path that JSON cannot contain. Then nothing has changed.
-    pub(crate) fn set_mountpoint(&mut self, name: &BucketName, mountpoint: &Path) -> Result<()> {
+    pub fn set_mountpoint(&mut self, name: &BucketName, mountpoint: &Path) -> Result<()> {
         let mut db = self.db.clone();
         let key = mount_key(name);
         let entry = MountEntry { mountpointpath: text_of(mountpoint)?.into(), origin: name.clone() };
@@ -348,13 +347,13 @@ impl Registry {
     }
 
     /// The mountpoint that an earlier process has noted, and never cleared.
-    pub(crate) fn abandoned_mountpoint(&self, name: &BucketName) -> Option<&Path> {
+    pub fn abandoned_mountpoint(&self, name: &BucketName) -> Option<&Path> {
         if self.own_mounts.contains(name) { None } else { self.mountpoint(name) }
     }
 
     /// Note that the bucket is no longer mounted, even if the disk refuses the change. The file then follows with the next
     /// change, and readers ask the kernel anyway.
-    pub(crate) fn clear_mountpoint(&mut self, name: &BucketName) {
+    pub fn clear_mountpoint(&mut self, name: &BucketName) {
         self.own_mounts.remove(name);
         let mut db = self.db.clone();
         db.mounted.remove(&mount_key(name));
@@ -397,7 +396,7 @@ fn cannot_open(path: &Path, error: &std::io::Error) -> Error {
 ///
 /// # Errors
 /// [`Kind::ConfigChange`] if it is not UTF-8.
-pub(crate) fn text_of(path: &Path) -> Result<&str> {
+pub fn text_of(path: &Path) -> Result<&str> {
     path.to_str().ok_or_else(|| {
         let text = format!("{} is not UTF-8, which wizedb.conf cannot contain", path.display());
         Error::new(Kind::ConfigChange, text).hint("choose a folder whose path is UTF-8")
@@ -405,12 +404,12 @@ pub(crate) fn text_of(path: &Path) -> Result<&str> {
 }
 
 /// Replace the description in the folder of a bucket.
-pub(crate) fn write_conf(folder: &Path, conf: &BucketConf) -> Result<()> {
+pub fn write_conf(folder: &Path, conf: &BucketConf) -> Result<()> {
     write_json(&folder.join("wizefs.conf"), conf)
 }
 
 /// Give the folder of a bucket another name, durably.
-pub(crate) fn move_folder(from: &Path, to: &Path) -> std::io::Result<()> {
+pub fn move_folder(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::rename(from, to)?;
     std::fs::File::open(to.parent().unwrap_or(to))?.sync_all()
 }

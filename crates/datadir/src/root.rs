@@ -1,26 +1,25 @@
 //! The root folder: its layout, and the lock that allows one node at a time.
 
-pub(crate) mod container;
-pub(crate) mod format;
-pub(crate) mod problems;
-pub(crate) mod rows;
-pub(crate) mod socket;
-pub(crate) mod trial;
+pub mod container;
+pub mod format;
+pub mod problems;
+pub mod rows;
+pub mod socket;
+pub mod trial;
 
-use crate::error::{Error, Kind, Result};
 use rustix::fs::{FlockOperation, flock};
 use std::fs::{DirBuilder, File, OpenOptions};
 use std::io::{Read, Seek, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// How long a command waits until another command releases the root folder.
-pub(crate) const LOCK_PATIENCE: Duration = Duration::from_secs(10);
-
+pub const LOCK_PATIENCE: Duration = Duration::from_secs(10);
 /// How often a waiting command tries again.
 pub(crate) const LOCK_INTERVAL: Duration = Duration::from_millis(20);
-
 /// What to do with a root folder on a read-only disk.
 const READ_ONLY: &str =
     "copy the root folder (cp -a) to a writable disk, and use the copy with --root; wizefs integrity also works here";
@@ -41,13 +40,13 @@ impl Root {
     }
 
     /// Whether it is on a read-only disk.
-    pub(crate) fn is_read_only(&self) -> bool {
+    pub fn is_read_only(&self) -> bool {
         let disk = rustix::fs::statvfs(&self.0);
         disk.is_ok_and(|disk| disk.f_flag.contains(rustix::fs::StatVfsMountFlags::RDONLY))
     }
 
     /// The owner, if root is working in the folder of another user.
-    pub(crate) fn other_owner(&self) -> Option<u32> {
+    pub fn other_owner(&self) -> Option<u32> {
         let owner = std::fs::metadata(&self.0).ok()?.uid();
         (rustix::process::geteuid().is_root() && owner != 0).then_some(owner)
     }
@@ -58,22 +57,22 @@ impl Root {
     }
 
     /// Why the last node could not finish its work when it stopped. It exists only then.
-    pub(crate) fn stop_failure(&self) -> PathBuf {
+    pub fn stop_failure(&self) -> PathBuf {
         self.0.join("node.failure")
     }
 
     /// A file in which the node keeps what it knows about its health.
-    pub(crate) fn health_file(&self, name: &str) -> PathBuf {
+    pub fn health_file(&self, name: &str) -> PathBuf {
         self.path().join(format!("health.{name}"))
     }
 
     /// A join or a rescue has brought an older history here, and has verified it. Scheduled checks count from now.
-    pub(crate) fn note_arrival(&self) -> Result<()> {
-        crate::state_file::save(&self.health_file("arrived"), &crate::api::now_us())
+    pub fn note_arrival(&self) -> Result<()> {
+        crate::state_file::save(&self.health_file("arrived"), &api::now_us())
     }
 
     /// 0 if the history began in this root.
-    pub(crate) fn arrival_us(&self) -> Result<u64> {
+    pub fn arrival_us(&self) -> Result<u64> {
         crate::state_file::load(&self.health_file("arrived"))
     }
 
@@ -83,17 +82,17 @@ impl Root {
     }
 
     /// The key that signs checkpoints.
-    pub(crate) fn log_key(&self) -> PathBuf {
+    pub fn log_key(&self) -> PathBuf {
         self.wallets().join("log.key")
     }
 
     /// The stake key, for `verify` without a policy. It exists only while the chain votes by stake.
-    pub(crate) fn stake_keys(&self) -> PathBuf {
+    pub fn stake_keys(&self) -> PathBuf {
         self.0.join("stake.keys")
     }
 
     /// The keys that open letters.
-    pub(crate) fn sealing_key(&self) -> PathBuf {
+    pub fn sealing_key(&self) -> PathBuf {
         self.wallets().join("sealing.key")
     }
 
@@ -108,7 +107,7 @@ impl Root {
     }
 
     /// The log of a background node.
-    pub(crate) fn log_file(&self) -> PathBuf {
+    pub fn log_file(&self) -> PathBuf {
         self.0.join("node.log")
     }
 
@@ -118,7 +117,7 @@ impl Root {
     }
 
     /// Whether no command has made a data directory here. The folder itself may exist, as the mountpoint of an absent disk does.
-    pub(crate) fn is_missing(&self) -> bool {
+    pub fn is_missing(&self) -> bool {
         let parts = [self.ledger(), self.wallets(), self.buckets(), self.0.join(format::FILE)];
         // Whoever opens the directory reports other errors.
         parts.iter().all(|part| matches!(part.try_exists(), Ok(false)))
@@ -138,7 +137,7 @@ impl Root {
     }
 
     /// Whether every user can read the ledger, and so all file names.
-    pub(crate) fn is_ledger_exposed(&self) -> bool {
+    pub fn is_ledger_exposed(&self) -> bool {
         self.ledger().metadata().is_ok_and(|ledger| ledger.permissions().mode() & 0o007 != 0)
     }
 }
@@ -150,7 +149,7 @@ impl AsRef<Path> for Root {
 }
 
 /// Make a folder and those above it, unless it exists.
-pub(crate) fn make_folder(path: &Path, mode: u32) -> Result<()> {
+pub fn make_folder(path: &Path, mode: u32) -> Result<()> {
     DirBuilder::new()
         .recursive(true)
         .mode(mode)
@@ -220,7 +219,7 @@ impl RootLock {
     ///
     /// # Errors
     /// As [`RootLock::take`].
-    pub(crate) fn wait_until_free(root: &Root, mut is_next: impl FnMut() -> bool) -> Result<bool> {
+    pub fn wait_until_free(root: &Root, mut is_next: impl FnMut() -> bool) -> Result<bool> {
         let mut next = false;
         let waited = RootLock::wait(root, || {
             next = is_next();
@@ -236,7 +235,7 @@ impl RootLock {
 
 /// The failure of a second node, which names the first one. If that one does not listen, because it is a command or has lost its
 /// socket, only a signal can stop it.
-pub(crate) fn locked(root: &Root) -> Error {
+pub fn locked(root: &Root) -> Error {
     let holder = lock_holder(root);
     let name = holder.map_or("another process".to_owned(), |pid| format!("process {pid}"));
     let error = Error::new(Kind::RootLocked, format!("{} is in use by {name}", root.path().display()));
@@ -249,14 +248,14 @@ pub(crate) fn locked(root: &Root) -> Error {
 }
 
 /// The process that took the lock last.
-pub(crate) fn lock_holder(root: &Root) -> Option<u32> {
+pub fn lock_holder(root: &Root) -> Option<u32> {
     let mut text = String::new();
     File::open(lock_path(root)).ok()?.read_to_string(&mut text).ok()?;
     text.trim().parse().ok()
 }
 
 /// Wait until another process has taken the lock after this one released it.
-pub(crate) fn wait_for_user(root: &Root) {
+pub fn wait_for_user(root: &Root) {
     loop {
         std::thread::sleep(LOCK_INTERVAL);
         // The process that takes the lock writes its id there.

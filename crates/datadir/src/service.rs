@@ -1,31 +1,31 @@
 //! The roots of the Debian package. Their nodes run only as systemd units, so that they are restarted and have the unit's settings.
 
-use crate::error::{Error, Kind, Result};
 use crate::root::{LOCK_PATIENCE, Root, socket};
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
+use wizefs_api::error::{Error, Kind, Result};
 
-pub(crate) const PACKAGED_ROOT: &str = "/var/lib/wizefs";
+pub const PACKAGED_ROOT: &str = "/var/lib/wizefs";
 const UNITS: [(&str, &str); 2] = [(PACKAGED_ROOT, "wizefs-node"), ("/var/lib/wizefs-main", "wizefs-main")];
 const LOCAL_DISKS_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL: Duration = Duration::from_millis(200);
 
 /// Whether a node has been set up in this folder.
-pub(crate) fn is_root(folder: impl AsRef<Path>) -> bool {
+pub fn is_root(folder: impl AsRef<Path>) -> bool {
     Root::new(folder.as_ref()).ledger().exists()
 }
 
 /// The unit that runs the node of a root.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Unit {
+pub struct Unit {
     root: &'static str,
     name: &'static str,
 }
 
 impl Unit {
     /// `None` for other roots, without systemd, and if the unit is masked or was given another root.
-    pub(crate) fn of(folder: &Path) -> Option<Unit> {
+    pub fn of(folder: &Path) -> Option<Unit> {
         let unit = Unit::packaged(folder)?;
         let variable = format!("WIZEFS_ROOT={}", unit.root);
         property(unit.name, "Environment").split(' ').any(|found| found == variable).then_some(unit)
@@ -38,7 +38,7 @@ impl Unit {
     }
 
     /// Start the node, and wait until it serves.
-    pub(crate) fn start(self) -> Result<()> {
+    pub fn start(self) -> Result<()> {
         let mut arguments = vec!["start", "--no-ask-password", self.name];
         // The unit comes after local-fs.target, which may be waiting for the line of fstab that has called us.
         if is_root(self.root) && !is_shutting_down() && !has_local_disks_soon() {
@@ -54,12 +54,12 @@ impl Unit {
         Err(Error::new(Kind::Background, text).hint(format!("sudo journalctl -e -u {}", self.name)))
     }
 
-    pub(crate) fn restart_command(self) -> String {
+    pub fn restart_command(self) -> String {
         format!("systemctl restart {}", self.name)
     }
 
     /// Wait briefly for a node that systemd is about to start. A command that opened the root now would keep that node out.
-    pub(crate) fn wait_if_starting(root: &Path) {
+    pub fn wait_if_starting(root: &Path) {
         let Some(unit) = Unit::packaged(root) else { return };
         let start = Instant::now();
         while matches!(socket::connect(root), Ok(None))
@@ -71,7 +71,7 @@ impl Unit {
     }
 
     /// Refuse to run the node in this process, unless it belongs to the unit or is the main process of an administrator's own.
-    pub(crate) fn require_inside(root: &Path) -> Result<()> {
+    pub fn require_inside(root: &Path) -> Result<()> {
         if std::env::var("SYSTEMD_EXEC_PID").is_ok_and(|pid| pid == std::process::id().to_string()) {
             return Ok(());
         }

@@ -18,9 +18,9 @@ const QUESTION: usize = 56;
 const ANSWER: usize = 72;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Socket {
-    pub(crate) user: u32,
-    pub(crate) inode: u32,
+pub struct Socket {
+    pub user: u32,
+    pub inode: u32,
 }
 
 /// The user who listens on exactly this IPv4 address, if the kernel names one.
@@ -29,7 +29,7 @@ pub(crate) fn listening_user(address: SocketAddr) -> Option<u32> {
 }
 
 /// The open socket at `here`, which is connected to `there`.
-pub(crate) fn socket_at(here: SocketAddr, there: SocketAddr) -> std::io::Result<Option<Socket>> {
+pub fn socket_at(here: SocketAddr, there: SocketAddr) -> std::io::Result<Option<Socket>> {
     let (here, there) = (canonical(here), canonical(there));
     let socket = socket_with(AddressFamily::NETLINK, SocketType::DGRAM, SocketFlags::CLOEXEC, Some(SOCK_DIAG))?;
     send(&socket, &question(here, there), SendFlags::empty())?;

@@ -1,25 +1,25 @@
 //! A file without a name for what is fetched but not stored yet. It is gone when the command ends, however that happens.
 
 use crate::atomic_file::nameless_file;
-use crate::error::{Error, Kind, Result};
 use std::fs::File;
 use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// Free space that must be left on the disk after what was fetched is stored.
 const RESERVE: u64 = 16 << 20;
 
 /// Contents, one behind the other.
-pub(crate) struct Spool {
+pub struct Spool {
     file: Arc<File>,
     end: u64,
 }
 
 /// One of the contents.
 #[derive(Clone)]
-pub(crate) struct Spooled {
+pub struct Spooled {
     file: Arc<File>,
     at: u64,
     end: u64,
@@ -30,14 +30,14 @@ impl Spool {
     ///
     /// # Errors
     /// The file cannot be made.
-    pub(crate) fn new(folder: &Path) -> Result<Spool> {
+    pub fn new(folder: &Path) -> Result<Spool> {
         let file = nameless_file(folder)
             .map_err(|e| Error::io(Kind::Root, format!("cannot write in {}", folder.display()), &e))?;
         Ok(Spool { file: Arc::new(file), end: 0 })
     }
 
     /// How many bytes are in it.
-    pub(crate) fn length(&self) -> u64 {
+    pub fn length(&self) -> u64 {
         self.end
     }
 
@@ -45,7 +45,7 @@ impl Spool {
     ///
     /// # Errors
     /// [`Kind::NoSpace`].
-    pub(crate) fn write(&mut self, bytes: &[u8]) -> Result<()> {
+    pub fn write(&mut self, bytes: &[u8]) -> Result<()> {
         let written = self.file.write_all_at(bytes, self.end);
         written.map_err(|e| Error::io(Kind::Failed, "cannot keep what was fetched", &e))?;
         self.end += bytes.len() as u64;
@@ -53,7 +53,7 @@ impl Spool {
     }
 
     /// Everything that was written since the spool had this length.
-    pub(crate) fn since(&self, at: u64) -> Spooled {
+    pub fn since(&self, at: u64) -> Spooled {
         Spooled { file: Arc::clone(&self.file), at, end: self.end }
     }
 
@@ -61,7 +61,7 @@ impl Spool {
     ///
     /// # Errors
     /// Those of the disk.
-    pub(crate) fn clear(&mut self) -> Result<()> {
+    pub fn clear(&mut self) -> Result<()> {
         self.file.set_len(0).map_err(|e| Error::io(Kind::Failed, "cannot free space", &e))?;
         self.end = 0;
         Ok(())
@@ -82,7 +82,7 @@ impl Read for Spooled {
 ///
 /// # Errors
 /// [`Kind::NoSpace`].
-pub(crate) fn expect_room(root: &Path, bytes: u64) -> Result<()> {
+pub fn expect_room(root: &Path, bytes: u64) -> Result<()> {
     let Ok(disk) = rustix::fs::statvfs(root) else { return Ok(()) };
     let free = disk.f_bavail.saturating_mul(disk.f_frsize);
     if free >= bytes.saturating_add(RESERVE) {
@@ -91,8 +91,8 @@ pub(crate) fn expect_room(root: &Path, bytes: u64) -> Result<()> {
     let text = format!(
         "the disk of {} has only {} left, and this needs {} more",
         root.display(),
-        crate::terminal::size(free),
-        crate::terminal::size(bytes + RESERVE)
+        wizefs_api::quantity::size(free),
+        wizefs_api::quantity::size(bytes + RESERVE)
     );
     Err(Error::new(Kind::NoSpace, text).hint("free some space and try again: nothing was changed"))
 }

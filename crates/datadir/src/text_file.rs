@@ -8,7 +8,7 @@ use std::borrow::Cow;
 ///
 /// # Errors
 /// The bytes are not text. The message begins with "it".
-pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
+pub fn decode(bytes: &[u8]) -> Result<String, String> {
     text_in(bytes).map(Cow::into_owned)
 }
 
@@ -31,7 +31,7 @@ fn with_newlines(text: Cow<'_, str>) -> Cow<'_, str> {
 }
 
 /// Why bytes are not text, as [`decode`] says it.
-pub(crate) fn flaw(bytes: &[u8]) -> Option<String> {
+pub fn flaw(bytes: &[u8]) -> Option<String> {
     text_in(bytes).err()
 }
 
@@ -40,14 +40,14 @@ const BLANKS: [char; 4] = [' ', '\t', '\u{a0}', '\u{feff}'];
 
 /// As [`decode`], without blanks around the lines, and with an end after each. Malformed bytes become U+FFFD, so that they do no harm
 /// in a comment. Where they can matter, the caller asks for the [`flaw`].
-pub(crate) fn trimmed(bytes: &[u8]) -> String {
+pub fn trimmed(bytes: &[u8]) -> String {
     let text = with_newlines(UTF_8.decode(bytes).0);
     text.lines().flat_map(|line| [line.trim_matches(BLANKS), "\n"]).collect()
 }
 
 /// A text of a strict format, such as a proof, as it was before somebody mailed or saved it. It is [`trimmed`], and has empty lines
 /// only between other lines, one at a time. Signatures are checked afterwards, so this makes no false text valid.
-pub(crate) fn tidy(bytes: &[u8]) -> String {
+pub fn tidy(bytes: &[u8]) -> String {
     let text = trimmed(bytes);
     let blocks = text.split("\n\n").map(|block| block.trim_matches('\n')).filter(|block| !block.is_empty());
     blocks.map(|block| format!("{block}\n")).collect::<Vec<_>>().join("\n")
@@ -57,7 +57,7 @@ pub(crate) fn tidy(bytes: &[u8]) -> String {
 ///
 /// # Errors
 /// Why the text is not the expected JSON.
-pub(crate) fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
+pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     let text = text_in(bytes)?;
     serde_json::from_str(&text).map_err(|problem| mistake(&text).map_or_else(|| problem.to_string(), str::to_owned))
 }

@@ -1,18 +1,16 @@
 //! Tokens with names, for clients that have no account on this machine. `ROOT/user-tokens` keeps their hashes.
 
-use super::Account;
-use crate::api::{self, BucketIds, Permissions, UserRole};
-use crate::config;
-use crate::error::{Error, Kind, Result};
-use crate::last_valid;
-use crate::name::pasted;
-use crate::problem::Problem;
+use crate::accounts::Account;
 use crate::root::Root;
-use crate::text_file;
+use crate::{config, last_valid, text_file};
 use jiff::civil::Date;
 use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_api::problem::Problem;
+use wizefs_api::{self as api, BucketIds, Permissions, UserRole};
 
 /// The most names of one node, with the removed ones.
 const MAX_USERS: usize = 10_000;
@@ -89,7 +87,7 @@ fn read(path: &Path) -> Result<Vec<Stored>> {
 
 /// The users of a node.
 #[derive(Debug)]
-pub(crate) struct Users {
+pub struct Users {
     path: PathBuf,
     /// A damaged file keeps these users out, but does not stop the node.
     all: RwLock<Result<Vec<Stored>>>,
@@ -97,13 +95,13 @@ pub(crate) struct Users {
 
 impl Users {
     /// The name of their file in the root.
-    pub(crate) const FILE: &str = "user-tokens";
+    pub const FILE: &str = "user-tokens";
 
-    pub(crate) fn are_valid(file: &[u8]) -> bool {
+    pub fn are_valid(file: &[u8]) -> bool {
         text_file::json::<Vec<Stored>>(file).is_ok()
     }
 
-    pub(crate) fn open(root: &Root) -> Users {
+    pub fn open(root: &Root) -> Users {
         let path = root.path().join(Users::FILE);
         // The copy must follow an edit by hand. `read` reports a file that cannot be read.
         drop(last_valid::read(&path, Users::are_valid));
@@ -111,24 +109,24 @@ impl Users {
     }
 
     /// The user of a token, which may be removed or expired.
-    pub(crate) fn with_token(&self, token: &[u8]) -> Option<api::User> {
+    pub fn with_token(&self, token: &[u8]) -> Option<api::User> {
         let hash = blake3::hash(token).to_hex();
         self.all.read().iter().flatten().find(|user| user.hash.as_deref() == Some(&hash)).map(Stored::describe)
     }
 
-    pub(crate) fn named(&self, name: &str) -> Option<api::User> {
+    pub fn named(&self, name: &str) -> Option<api::User> {
         self.all.read().iter().flatten().find(|user| user.name == name).map(Stored::describe)
     }
 
-    pub(crate) fn has_tokens(&self) -> bool {
+    pub fn has_tokens(&self) -> bool {
         self.all.read().iter().flatten().any(|user| user.hash.is_some())
     }
 
-    pub(crate) fn list(&self) -> Result<Vec<api::User>> {
+    pub fn list(&self) -> Result<Vec<api::User>> {
         Ok(self.all.read().as_ref().map_err(Error::clone)?.iter().map(Stored::describe).collect())
     }
 
-    pub(crate) fn problems(&self) -> Vec<Problem> {
+    pub fn problems(&self) -> Vec<Problem> {
         match (self.list(), read(&self.path)) {
             (Ok(_), Err(error)) => {
                 let error = error.hint("add or change a token with wizefs user, which writes the file again");
@@ -140,13 +138,13 @@ impl Users {
     }
 
     /// Returns the token.
-    pub(crate) fn add(&self, name: &str, (permissions, bucket_ids): (Permissions, BucketIds)) -> Result<String> {
+    pub fn add(&self, name: &str, (permissions, bucket_ids): (Permissions, BucketIds)) -> Result<String> {
         check(&permissions)?;
         if !api::is_plain_name(name) {
             let text = format!("a user cannot be called {name:?}: use up to 64 of a-z, 0-9, '.', '_' and '-'");
             return Err(Error::new(Kind::Usage, text).without_hint());
         }
-        let token = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
+        let token = wizefs_api::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
         self.change(|all| {
             if all.iter().any(|user| user.name == name) {
                 let error = Error::new(Kind::Refused, format!("the name {name} is taken"));
@@ -169,7 +167,7 @@ impl Users {
     }
 
     /// Replace all permissions of a token.
-    pub(crate) fn set(&self, name: &str, (permissions, bucket_ids): (Permissions, BucketIds)) -> Result<()> {
+    pub fn set(&self, name: &str, (permissions, bucket_ids): (Permissions, BucketIds)) -> Result<()> {
         check(&permissions)?;
 
         self.change(|all| {
@@ -183,7 +181,7 @@ impl Users {
         })
     }
 
-    pub(crate) fn remove(&self, name: &str) -> Result<()> {
+    pub fn remove(&self, name: &str) -> Result<()> {
         self.change(|all| {
             entry(all, name)?.is_removed = true;
             Ok(())

@@ -2,27 +2,28 @@
 
 mod keyring;
 
-pub(crate) use keyring::Keyring;
+pub use keyring::Keyring;
 
-use crate::error::{Error, Kind, Result};
-use crate::passphrase::{PassArgs, Passphrase, Secret};
+use crate::passphrase::{Passphrase, Secret};
 use crate::root::Root;
 use std::path::{Path, PathBuf};
+
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::{AddressHash, KeyError, Label, Wallet, WalletFile};
 
 /// The wallet that signs the changes in buckets, seals blocks and gets the coins.
-pub(crate) const DEFAULT: &str = "default";
+pub const DEFAULT: &str = "default";
 /// Names that other keys in the folder use.
 const TAKEN: [&str; 4] = ["log.key", "node.key", "sealing.key", "witness.key"];
 
 /// A wallet in the root folder.
-pub(crate) struct Kept {
+pub struct Kept {
     /// Its name.
-    pub(crate) name: String,
+    pub name: String,
     /// The address of its key. After a rotation, only the ledger knows the wallet's own address.
-    pub(crate) address: AddressHash,
+    pub address: AddressHash,
     /// Its key file.
-    pub(crate) file: WalletFile,
+    pub file: WalletFile,
 }
 
 /// The path of the wallet with this name, whether or not it exists.
@@ -43,7 +44,7 @@ pub(crate) fn path(root: &Root, name: &str) -> Result<PathBuf> {
 ///
 /// # Errors
 /// The folder cannot be read.
-pub(crate) fn list(root: &Root) -> Result<Vec<Kept>> {
+pub fn list(root: &Root) -> Result<Vec<Kept>> {
     Ok(files(root)?.into_iter().filter_map(Result::ok).collect())
 }
 
@@ -51,7 +52,7 @@ pub(crate) fn list(root: &Root) -> Result<Vec<Kept>> {
 ///
 /// # Errors
 /// As [`list`].
-pub(crate) fn unread(root: &Root) -> Result<Vec<KeyError>> {
+pub fn unread(root: &Root) -> Result<Vec<KeyError>> {
     Ok(files(root)?.into_iter().filter_map(Result::err).collect())
 }
 
@@ -74,7 +75,7 @@ fn files(root: &Root) -> Result<Vec<std::result::Result<Kept, KeyError>>> {
 ///
 /// # Errors
 /// [`Kind::NotFound`] if there is none; [`Kind::ConfigParse`] if its file is damaged.
-pub(crate) fn find(root: &Root, name_or_address: &str) -> Result<Kept> {
+pub fn find(root: &Root, name_or_address: &str) -> Result<Kept> {
     if let Ok(path) = path(root, name_or_address)
         && path.exists()
     {
@@ -94,15 +95,15 @@ impl Kept {
     ///
     /// # Errors
     /// [`Kind::Passphrase`].
-    pub(crate) fn open(&self, pass: &PassArgs) -> Result<Wallet> {
+    pub fn open(&self, ask: impl FnOnce(&str) -> Result<Passphrase>) -> Result<Wallet> {
         match &self.file {
             WalletFile::Plain(wallet) => Ok(wallet.clone()),
-            WalletFile::Sealed(_) => Ok(open(&self.file, &pass.read(&format!("wallet {}", self.name))?)?.0),
+            WalletFile::Sealed(_) => Ok(open(&self.file, &ask(&format!("wallet {}", self.name))?)?.0),
         }
     }
 
     /// Whether a passphrase protects it.
-    pub(crate) fn is_sealed(&self) -> bool {
+    pub fn is_sealed(&self) -> bool {
         matches!(self.file, WalletFile::Sealed(_))
     }
 }
@@ -111,7 +112,7 @@ impl Kept {
 ///
 /// # Errors
 /// [`Kind::Passphrase`] when it is wrong.
-pub(crate) fn open(file: &WalletFile, passphrase: &Passphrase) -> Result<(Wallet, Secret)> {
+pub fn open(file: &WalletFile, passphrase: &Passphrase) -> Result<(Wallet, Secret)> {
     let is_wrong = |error: &KeyError| matches!(error, KeyError::Passphrase(_));
     passphrase.open(is_wrong, |form| file.open(form)).map_err(|error| match passphrase.hint() {
         Some(hint) if is_wrong(&error) => failed(error).hint(hint),
@@ -123,7 +124,7 @@ pub(crate) fn open(file: &WalletFile, passphrase: &Passphrase) -> Result<(Wallet
 ///
 /// # Errors
 /// [`Kind::FileExists`] if the name is taken; [`Kind::Usage`] for an invalid one.
-pub(crate) fn keep(root: &Root, name: &str, wallet: &Wallet, passphrase: Option<&[u8]>) -> Result<PathBuf> {
+pub fn keep(root: &Root, name: &str, wallet: &Wallet, passphrase: Option<&[u8]>) -> Result<PathBuf> {
     let path = path(root, name)?;
     save(wallet, &path, passphrase)?;
     Ok(path)
@@ -133,7 +134,7 @@ pub(crate) fn keep(root: &Root, name: &str, wallet: &Wallet, passphrase: Option<
 ///
 /// # Errors
 /// [`Kind::FileExists`]; the file cannot be written.
-pub(crate) fn save(wallet: &Wallet, path: &Path, passphrase: Option<&[u8]>) -> Result<()> {
+pub fn save(wallet: &Wallet, path: &Path, passphrase: Option<&[u8]>) -> Result<()> {
     let saved = match passphrase {
         Some(passphrase) => wallet.save_sealed(path, passphrase),
         None => wallet.save(path),
@@ -150,7 +151,7 @@ pub(crate) fn save(wallet: &Wallet, path: &Path, passphrase: Option<&[u8]>) -> R
 ///
 /// # Errors
 /// Those of `attempt`; [`Kind::Spent`] if that happens too often.
-pub(crate) fn until_unspent<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
+pub fn until_unspent<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
     /// In each round one of the competing transfers succeeds, so this is enough for a realistic number of them.
     const MOST_ATTEMPTS: usize = 256;
     for _ in 1..MOST_ATTEMPTS {
@@ -163,7 +164,7 @@ pub(crate) fn until_unspent<T>(mut attempt: impl FnMut() -> Result<T>) -> Result
 }
 
 /// A failure with a key file.
-pub(crate) fn failed(error: KeyError) -> Error {
+pub fn failed(error: KeyError) -> Error {
     match &error {
         KeyError::Passphrase(_) | KeyError::Sealed(_) => Error::new(Kind::Passphrase, error.to_string()),
         KeyError::Malformed(_) => Error::new(Kind::ConfigParse, error.to_string()),

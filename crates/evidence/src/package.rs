@@ -5,55 +5,56 @@
 //! `sink` writes a package, `source` reads one, and `check` judges it. None of them knows a node.
 //!
 //! Exporter and verifier share code: `trail` turns the entries of the log into rows, and `summary` turns the rows into
-//! exceptions. Archives are read by `zip/src/reader/strict.rs`, because the reader of mounts repairs names.
+//! exceptions. Archives are read by `crates/zip/src/reader/strict.rs`, because the reader of mounts repairs names.
 
-mod check;
-pub(crate) mod exceptions;
-pub(crate) mod excerpt;
+pub mod check;
+pub mod exceptions;
+pub mod excerpt;
 mod litter;
-pub(crate) mod moved;
-pub(crate) mod names;
-pub(crate) mod sink;
+pub mod moved;
+pub mod names;
+pub mod sink;
 mod source;
-pub(crate) mod summary;
-pub(crate) mod table;
+pub mod summary;
+pub mod table;
 #[cfg(test)]
 mod tests;
-pub(crate) mod times;
-pub(crate) mod trail;
-pub(crate) mod tree;
+pub mod times;
+pub mod trail;
+pub mod tree;
 
-pub(crate) use check::{Outcome, check};
-pub(crate) use source::Source;
+pub use check::{Outcome, check};
+pub use source::Source;
 
-use crate::error::{Error, Kind};
-use crate::name::escape;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::name::escape;
 
-pub(crate) const BAGIT: &str = "bagit.txt";
-pub(crate) const BAG_INFO: &str = "bag-info.txt";
-pub(crate) const MANIFEST: &str = "manifest-sha256.txt";
-pub(crate) const TAG_MANIFEST: &str = "tagmanifest-sha256.txt";
-pub(crate) const REPORT: &str = "report.html";
-pub(crate) const AUDIT: &str = "audit.csv";
-pub(crate) const FILES: &str = "files.csv";
-pub(crate) const LOG: &str = "evidence/log.txt";
-pub(crate) const NAMES: &str = "evidence/names.txt";
-pub(crate) const STATED: &str = "evidence/stated.txt";
-pub(crate) const PROOF: &str = "export.tlog-proof";
-pub(crate) const GROWTH: &str = "export.growth";
-pub(crate) const STAMP: &str = "export.tsr";
-pub(crate) const SIGNATURE: &str = "export.sig";
+pub const BAGIT: &str = "bagit.txt";
+pub const BAG_INFO: &str = "bag-info.txt";
+pub const MANIFEST: &str = "manifest-sha256.txt";
+pub const TAG_MANIFEST: &str = "tagmanifest-sha256.txt";
+pub const REPORT: &str = "report.html";
+pub const AUDIT: &str = "audit.csv";
+pub const FILES: &str = "files.csv";
+pub const LOG: &str = "evidence/log.txt";
+pub const NAMES: &str = "evidence/names.txt";
+pub const STATED: &str = "evidence/stated.txt";
+pub const PROOF: &str = "export.tlog-proof";
+pub const GROWTH: &str = "export.growth";
+pub const STAMP: &str = "export.tsr";
+pub const SIGNATURE: &str = "export.sig";
 
 /// The version of a package. The first line of its excerpt names it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Format {
+pub enum Format {
     First,
     Second,
 }
 
 /// A line of a manifest, as `sha256sum` writes it.
-pub(crate) fn manifest_line(sha256: &[u8; 32], name: &str) -> String {
-    format!("{}  {name}\n", crate::api::hex(sha256))
+pub fn manifest_line(sha256: &[u8; 32], name: &str) -> String {
+    format!("{}  {name}\n", api::hex(sha256))
 }
 
 fn invalid(text: impl AsRef<str>) -> Error {

@@ -3,24 +3,21 @@
 mod anchor;
 mod compare;
 mod dates;
-pub(crate) mod fingerprint;
+pub mod fingerprint;
 mod page;
-pub(crate) mod slice;
+pub mod slice;
 mod stake;
 mod time;
 
-pub(crate) use anchor::claims_anchor;
-pub(crate) use compare::{hashed, missing};
-pub(crate) use dates::{Dates, substitute};
-pub(crate) use page::Page;
-pub(crate) use stake::claims_stake;
-pub(crate) use time::{Trusted, confirmations, cosignature_in, dated_part, judge, stamped};
+pub use anchor::claims_anchor;
+pub use compare::{hashed, missing};
+pub use dates::Dates;
+pub(crate) use dates::substitute;
+pub use page::Page;
+pub use stake::claims_stake;
+pub(crate) use time::cosignature_in;
+pub use time::{Trusted, confirmations, dated_part, judge, stamped};
 
-use crate::api::log_line;
-use crate::api::{self, Standing, Verified};
-use crate::error::{Error, Kind, Result};
-use crate::name::escape;
-use crate::text_file;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use compare::{Subject, differs, uncompared};
@@ -28,6 +25,10 @@ use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::escape;
+use wizefs_api::{self as api, Standing, Verified, log_line};
+use wizefs_datadir::text_file;
 use wizefs_ledger::proof::{self, Logged, TimeLine};
 use wizefs_ledger::{
     Checkpoint, ConsistencyFile, Content, Entry, FileOp, InclusionProof, Policy, ProofError, ProofFile, Put,
@@ -58,7 +59,7 @@ pub struct Claim<'a> {
 }
 
 /// The first line of a file that opens the commitment to a content.
-pub(crate) const OPENING: &str = "wizefs.invalid/opened-content@v1\n";
+pub const OPENING: &str = "wizefs.invalid/opened-content@v1\n";
 
 /// The text of the file that opens a commitment with this salt.
 pub fn opening_text(salt: &[u8; 32]) -> String {
@@ -69,7 +70,7 @@ pub fn opening_text(salt: &[u8; 32]) -> String {
 ///
 /// # Errors
 /// [`Kind::Damaged`].
-pub(crate) fn opening_of(text: &str) -> Result<[u8; 32]> {
+pub fn opening_of(text: &str) -> Result<[u8; 32]> {
     let salt = text.strip_prefix(OPENING).and_then(|rest| STANDARD.decode(rest.strip_suffix('\n')?).ok());
     let salt = salt.and_then(|salt| salt.try_into().ok());
     salt.ok_or_else(|| damaged("the file that should open the commitment is not one".to_owned()))
@@ -80,7 +81,7 @@ pub(crate) fn opening_of(text: &str) -> Result<[u8; 32]> {
 /// # Errors
 /// [`Kind::Damaged`] if anything is not valid; [`Kind::FileMissing`] if the file does not exist. An untrusted signer is not an
 /// error; the reply says so.
-pub(crate) fn verdict(claim: &Claim<'_>) -> Result<Verified> {
+pub fn verdict(claim: &Claim<'_>) -> Result<Verified> {
     let Claim { file, proof, policy, .. } = *claim;
     if ConsistencyFile::is_one(proof) {
         check_consistency(file, proof, policy)
@@ -112,7 +113,7 @@ fn transaction_verdict(claim: &Claim<'_>) -> Result<Verified> {
 
 /// The transaction that a proof shows in a log, and who has signed that log. An earlier checkpoint vouches only for
 /// the transaction, so it counts only if that `is_alone`.
-pub(crate) fn logged(text: &str, policy: &Policy, is_alone: bool) -> Result<(Logged, Verified)> {
+pub fn logged(text: &str, policy: &Policy, is_alone: bool) -> Result<(Logged, Verified)> {
     let proof = ProofFile::parse(text).map_err(refuted)?;
     let mut verified =
         if is_alone { judged_entry("proof", policy, &proof)? } else { judged("proof", policy, &proof.checkpoint)? };
@@ -193,7 +194,7 @@ pub(crate) fn check_token(file: &Path, text: &str, policy: &Policy) -> Result<Ve
 ///
 /// # Errors
 /// [`Kind::Damaged`]. An untrusted signer is not an error; the reply says so.
-pub(crate) fn check_current(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verified> {
+pub fn check_current(content: &[u8], proof: &str, state: &str, policy: &Policy) -> Result<Verified> {
     let (proven, mut verified) = logged(proof, policy, false)?;
     let (_, standing) = standing(state, &proven)?;
     let change = proven.transaction.file().filter(|change| !change.op.is_sealed() && standing.standing == CURRENT);

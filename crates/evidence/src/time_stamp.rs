@@ -10,20 +10,20 @@ mod signature;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use certificate::expiry;
-pub(crate) use roots::{Root, Roots};
+pub use certificate::expiry;
+pub use roots::Roots;
 
 use asn1::{BOOLEAN, Element, INTEGER, OCTETS, SEQUENCE, SET};
 use certificate::Certificate;
 use jiff::{SignedDuration, Timestamp};
 use names::Name;
 use ring::digest::{Algorithm, SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
+use roots::Root;
 use signature::{Signed, hash_named};
 
 /// The largest reply, in bytes.
-pub(crate) const MAX_REPLY: usize = 16 << 10;
+pub const MAX_REPLY: usize = 16 << 10;
 const MAX_CERTIFICATES: usize = 16;
-
 const SIGNED_DATA: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02";
 const TST_INFO: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x04";
 const CONTENT_TYPE: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x03";
@@ -36,17 +36,17 @@ const NAMING_ATTRIBUTES: [(&[u8], &Algorithm); 2] =
 
 /// Why a stamp confirms nothing. The text continues "the time stamp".
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fault {
+pub enum Fault {
     Wrong(&'static str),
     /// It may be right, but this program or its roots cannot tell.
     Unchecked(&'static str),
 }
 
-type Result<T> = std::result::Result<T, Fault>;
+pub type Result<T> = std::result::Result<T, Fault>;
 
 const MALFORMED: Fault = Fault::Wrong("is malformed");
 const UNKNOWN_ALGORITHM: Fault = Fault::Unchecked("uses an algorithm that wizefs does not know");
-pub(crate) const NO_ROOT: Fault = Fault::Unchecked("has a certificate that leads to no trusted root");
+pub const NO_ROOT: Fault = Fault::Unchecked("has a certificate that leads to no trusted root");
 
 fn expect(holds: bool, otherwise: &'static str) -> Result<()> {
     holds.then_some(()).ok_or(Fault::Wrong(otherwise))
@@ -54,23 +54,23 @@ fn expect(holds: bool, otherwise: &'static str) -> Result<()> {
 
 /// A number for one request. Its first byte makes it positive, and keeps its encoding at eight bytes.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Nonce([u8; 8]);
+pub struct Nonce([u8; 8]);
 
 impl Nonce {
-    pub(crate) fn new(mut random: [u8; 8]) -> Nonce {
+    pub fn new(mut random: [u8; 8]) -> Nonce {
         random[0] = random[0] & 0x3f | 0x40;
         Nonce(random)
     }
 }
 
 /// The `TimeStampReq` for the SHA-256 of `text`. It asks for the certificates.
-pub(crate) fn request(text: &[u8], nonce: Nonce) -> Vec<u8> {
+pub fn request(text: &[u8], nonce: Nonce) -> Vec<u8> {
     let head = b"\x30\x43\x02\x01\x01\x30\x31\x30\x0d\x06\x09\x60\x86\x48\x01\x65\x03\x04\x02\x01\x05\x00\x04\x20";
     [head, digest(&SHA256, text).as_ref(), b"\x02\x08", &nonce.0, b"\x01\x01\xff"].concat()
 }
 
 /// Why an authority has refused a request, as far as its reply says (RFC 3161, 2.4.2). None unless it is a refusal.
-pub(crate) fn refusal(reply: &[u8]) -> Option<String> {
+pub fn refusal(reply: &[u8]) -> Option<String> {
     const FAILURES: [(usize, &str); 8] = [
         (0, "badAlg"),
         (2, "badRequest"),
@@ -98,7 +98,7 @@ pub(crate) fn refusal(reply: &[u8]) -> Option<String> {
 }
 
 /// A reply that has a token. Nothing in it is checked yet.
-pub(crate) struct Stamp<'a> {
+pub struct Stamp<'a> {
     reply: Element<'a>,
     info: Element<'a>,
     /// The time of the authority.
@@ -110,7 +110,7 @@ pub(crate) struct Stamp<'a> {
 
 impl<'a> Stamp<'a> {
     /// Read a `TimeStampResp`.
-    pub(crate) fn parse(reply: &'a [u8]) -> Result<Stamp<'a>> {
+    pub fn parse(reply: &'a [u8]) -> Result<Stamp<'a>> {
         expect(reply.len() <= MAX_REPLY, "has more than 16 KiB")?;
         let reply = Element::parse(reply)?.of(SEQUENCE)?;
         expect(matches!(reply.at(&[0, 0])?.of(INTEGER)?.body, [0 | 1]), "was refused by the authority")?;
@@ -143,12 +143,12 @@ impl<'a> Stamp<'a> {
         self.certificate().ok()?.title
     }
 
-    pub(crate) fn has_nonce(&self, nonce: Nonce) -> bool {
+    pub fn has_nonce(&self, nonce: Nonce) -> bool {
         optional(self.info, INTEGER).is_ok_and(|found| found.is_some_and(|found| found.body == nonce.0))
     }
 
     /// Check that a trusted authority has stamped `text`. Returns its root.
-    pub(crate) fn check<'r>(&self, text: &[u8], roots: &'r Roots) -> Result<&'r Root> {
+    pub fn check<'r>(&self, text: &[u8], roots: &'r Roots) -> Result<&'r Root> {
         let imprint = self.info.at(&[2, 1])?.of(OCTETS)?.body;
         expect(digest(hash_named(self.info.at(&[2, 0])?)?, text).as_ref() == imprint, "is about something else")?;
         let signer = self.check_signer()?;

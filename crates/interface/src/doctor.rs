@@ -1,18 +1,18 @@
 //! The doctor for the interface. It is the command itself, so that both find the same.
 
-use super::Ui;
-use crate::api::Doctor;
-use crate::error::{Error, Kind, Result};
+use crate::Ui;
 use std::process::{Command, Stdio};
+use wizefs_api::Doctor;
+use wizefs_api::error::{Error, Kind, Result};
 
-impl Ui<'_> {
+impl Ui {
     /// What `wizefs doctor` finds, or repairs with `fix`.
     ///
     /// # Errors
     /// The command cannot be run.
-    pub(crate) fn doctor(&self, fix: bool) -> Result<Doctor> {
+    pub fn doctor(&self, fix: bool) -> Result<Doctor> {
         let mut command = Command::new("/proc/self/exe");
-        command.arg("--root").arg(self.node.root().path()).args(["--json", "doctor"]);
+        command.arg("--root").arg(self.root.path()).args(["--json", "doctor"]);
         if fix {
             command.arg("--fix");
         }

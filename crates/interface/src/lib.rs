@@ -1,38 +1,59 @@
 //! The web interface: its files, and what it needs from the node besides the routes of the commands.
 
-mod archive;
-pub(crate) mod assets;
 mod doctor;
 mod folder_picker;
 mod join;
 mod labels;
 mod relay;
 mod rescue;
-mod routes;
 mod samples;
 
-pub(crate) use rescue::failure_of;
-pub(super) use routes::routes;
-pub(super) use samples::SAMPLER;
+pub use rescue::failure_of;
+pub use samples::SAMPLER;
 
-use crate::http::offers::Offers;
-use crate::node::Node;
+use std::sync::{Arc, Weak};
+use wizefs_admin::health::Inspector;
+use wizefs_admin::services::Admin;
+use wizefs_datadir::root::Root;
+use wizefs_ledger::Ledger;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::live_config::LiveConfig;
+use wizefs_storage::members::Members;
+use wizefs_storage::services::Storage;
 
-#[derive(Default)]
-pub(crate) struct State {
+/// What only the web interface asks of a node.
+pub struct Ui {
+    root: Root,
+    ledger: Arc<Ledger>,
+    live_config: Arc<LiveConfig>,
+    members: Arc<Members>,
+    catalog: Arc<Catalog>,
+    buckets: Arc<OpenBuckets>,
+    inspector: Arc<Inspector>,
     samples: samples::State,
-    archives: Offers<archive::Selection>,
     rehearsing: parking_lot::Mutex<()>,
+    weak: Weak<Ui>,
 }
 
-/// The interface of a node.
-pub(crate) struct Ui<'a> {
-    node: &'a Node,
-    state: &'a State,
-}
+impl Ui {
+    pub fn new(storage: &Storage, admin: &Admin) -> Arc<Ui> {
+        Arc::new_cyclic(|weak| Ui {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            live_config: Arc::clone(&storage.live_config),
+            members: Arc::clone(&storage.members),
+            catalog: Arc::clone(&storage.catalog),
+            buckets: Arc::clone(&storage.buckets),
+            inspector: Arc::clone(&admin.inspector),
+            samples: samples::State::default(),
+            rehearsing: parking_lot::Mutex::default(),
+            weak: Weak::clone(weak),
+        })
+    }
 
-impl<'a> Ui<'a> {
-    pub(crate) fn of(node: &'a Node) -> Ui<'a> {
-        Ui { node, state: &node.features().ui }
+    /// This service, for a task or thread that outlives the caller.
+    fn to_arc(&self) -> Arc<Ui> {
+        self.weak.upgrade().expect("invariant: a service that is borrowed is in its Arc")
     }
 }

@@ -1,16 +1,16 @@
 //! The relay for calls. Only the browser talks to it, with a login that the node derives from the relay's secret.
 
-use super::Ui;
-use crate::api;
-use crate::config::file::{Relay, Setting};
-use crate::config::{self, file};
-use crate::error::{Error, Kind, Result};
-use crate::text_file;
+use crate::Ui;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use ring::hmac;
 use std::io::Read;
 use std::path::Path;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::config::file::{self, Relay, Setting};
+use wizefs_datadir::config::{self};
+use wizefs_datadir::text_file;
 use zeroize::Zeroizing;
 
 /// How long a login is valid, in seconds.
@@ -66,10 +66,10 @@ fn login(secret: &str, end: i64) -> (String, String) {
     (end.to_string(), STANDARD.encode(hmac::sign(&key, end.to_string().as_bytes())))
 }
 
-impl Ui<'_> {
+impl Ui {
     /// The settings, with a new login for the relay.
-    pub(super) fn settings(&self) -> api::Settings {
-        let root = self.node.root().path();
+    pub fn settings(&self) -> api::Settings {
+        let root = self.root.path();
         let without_login = |url, always, error: Error| api::Relay {
             url,
             always,
@@ -91,15 +91,15 @@ impl Ui<'_> {
             // The file may say `always`, so no call may go without the relay.
             Err(error) => Some(without_login(String::new(), true, error)),
         };
-        api::Settings { relay, ..self.node.settings() }
+        api::Settings { relay, ..self.live_config.settings() }
     }
 
     /// Name the relay, or use none.
     ///
     /// # Errors
     /// [`Kind::Usage`]; [`Kind::ConfigParse`] or [`Kind::ConfigSave`] for `node.conf`.
-    pub(super) fn set_relay(&self, new: Option<&api::NewRelay>) -> Result<api::Settings> {
-        let root = self.node.root().path();
+    pub fn set_relay(&self, new: Option<&api::NewRelay>) -> Result<api::Settings> {
+        let root = self.root.path();
         let old = file::relay(root)?;
         let relay = |new: &api::NewRelay| {
             let url = turn_url(&new.url)?;

@@ -2,35 +2,35 @@
 //!
 //! `wizefs offsite rescue` does both in a process of its own, so that they are what the command does. A real one ends this node.
 
-use super::Ui;
-use crate::api::lines::Lines;
-use crate::api::{self, ErrorBody, NewRescue, RescueBegun};
-use crate::error::{Error, Kind, Result};
-use crate::offsite::recovery::{Place, Recovery};
-use crate::offsite::settings;
-use crate::root::problems::free_bytes;
-use crate::terminal::size;
+use crate::Ui;
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::lines::Lines;
+use wizefs_api::quantity::size;
+use wizefs_api::{self as api, ErrorBody, NewRescue, RescueBegun};
+use wizefs_datadir::root::problems::free_bytes;
 use wizefs_fs::packs::Packs;
 use wizefs_fs::remove_tree;
+use wizefs_stores::recovery::{Place, Recovery};
+use wizefs_stores::settings;
 
 /// The root of a rehearsal, in the folder that was chosen for it.
 const REHEARSAL: &str = "wizefs-rehearsal";
 
-impl Ui<'_> {
+impl Ui {
     /// Begin to replace this empty node by the one in a backup.
     ///
     /// # Errors
-    /// As [`Ui::expect_replaceable`]; those of the command, until it has opened the store.
-    pub(crate) fn rescue(&self, request: &NewRescue) -> Result<RescueBegun> {
+    /// As `Ui::expect_replaceable`; those of the command, until it has opened the store.
+    pub fn rescue(&self, request: &NewRescue) -> Result<RescueBegun> {
         self.expect_replaceable().map_err(|error| error.hint("wizefs offsite rescue RECOVERY-FILE"))?;
-        let api::Settings { rest, grpc, .. } = self.node.settings();
+        let api::Settings { rest, grpc, .. } = self.live_config.settings();
         let address = rest.ok_or_else(|| Error::new(Kind::Unsupported, "this node serves no page"))?;
 
-        let mut command = command(self.node.root().path(), request);
+        let mut command = command(self.root.path(), request);
         command.args(["--page-address", &address]).env("WIZEFS_GRPC_LISTEN", grpc.as_deref().unwrap_or("off"));
         let mut child = start(command, request)?;
         let first = lines_of(&mut child).next().and_then(|line| serde_json::from_str(&line).ok());
@@ -41,17 +41,17 @@ impl Ui<'_> {
     ///
     /// # Errors
     /// [`Kind::Busy`] during another rehearsal; [`Kind::NoSpace`]; those of the command.
-    pub(crate) fn rehearse(&self, request: &NewRescue, lines: &mut Lines) -> Result<()> {
-        let Some(_only_one) = self.state.rehearsing.try_lock() else {
+    pub fn rehearse(&self, request: &NewRescue, lines: &mut Lines) -> Result<()> {
+        let Some(_only_one) = self.rehearsing.try_lock() else {
             return Err(Error::new(Kind::Busy, "another rehearsal is running"));
         };
         self.expect_own_recovery(request)?;
-        let place = request.place.as_ref().map_or_else(|| self.node.root().path().to_owned(), PathBuf::from);
+        let place = request.place.as_ref().map_or_else(|| self.root.path().to_owned(), PathBuf::from);
         let root = place.join(REHEARSAL);
         let failed = |e: std::io::Error| Error::io(Kind::Failed, format!("cannot use {}", root.display()), &e);
 
         // A node that was killed may have left one. Nothing else is ever removed.
-        if crate::root::trial::is_trial(&root) {
+        if wizefs_datadir::root::trial::is_trial(&root) {
             remove_tree(&root).map_err(failed)?;
         }
         self.expect_room(&place)?;
@@ -68,7 +68,7 @@ impl Ui<'_> {
 
     /// The file of a former store would pass the rehearsal, and restore an old state.
     fn expect_own_recovery(&self, request: &NewRescue) -> Result<()> {
-        let (root, given) = (self.node.root(), Recovery::parse(request.recovery.as_bytes(), "this file")?);
+        let (root, given) = (&self.root, Recovery::parse(request.recovery.as_bytes(), "this file")?);
         if !settings::is_set(root) {
             return Ok(());
         }
@@ -86,7 +86,7 @@ impl Ui<'_> {
     fn expect_room(&self, place: &Path) -> Result<()> {
         let disk = rustix::fs::statvfs(place)
             .map_err(|e| Error::io(Kind::Failed, format!("cannot use {}", place.display()), &e.into()))?;
-        let files: u64 = self.node.buckets()?.iter().map(|bucket| bucket.bytes).sum();
+        let files: u64 = self.buckets.buckets()?.iter().map(|bucket| bucket.bytes).sum();
         // The new root has the files, their packs, and a ledger.
         let needed = files.saturating_mul(2).saturating_add(Packs::margin_of(disk.f_blocks * disk.f_frsize));
         if free_bytes(&disk) >= needed {
@@ -142,7 +142,7 @@ fn lines_of(child: &mut Child) -> impl Iterator<Item = String> + use<> {
 }
 
 /// Wait for the end of the command, and return the error that it has printed.
-pub(crate) fn failure_of(child: Child) -> Error {
+pub fn failure_of(child: Child) -> Error {
     let printed = child.wait_with_output().map(|output| output.stderr).unwrap_or_default();
     let error =
         printed.split(|byte| *byte == b'\n').rev().find_map(|line| serde_json::from_slice::<ErrorBody>(line).ok());

@@ -1,15 +1,14 @@
 //! A day of the node in memory: one value a minute, for charts.
 
-use super::Ui;
-use crate::api::{self, Sample, Samples};
-use crate::error::Result;
-use crate::metrics::resident_memory;
-use crate::node::Node;
-use crate::problem::Problem;
-use crate::runner::{Pace, Worker, only_if};
+use crate::Ui;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
+use wizefs_api::error::Result;
+use wizefs_api::problem::Problem;
+use wizefs_api::{self as api, Sample, Samples};
+use wizefs_monitoring::metrics::resident_memory;
+use wizefs_runner::{Pace, Worker, only_if};
 
 /// Between two samples.
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -19,9 +18,9 @@ const KEPT: usize = 24 * 60;
 #[derive(Default)]
 pub(crate) struct State(Mutex<(Option<Instant>, VecDeque<Sample>)>);
 
-impl Ui<'_> {
+impl Ui {
     fn is_sample_due(&self) -> bool {
-        self.state.samples.0.lock().0.is_none_or(|last| last.elapsed() >= INTERVAL)
+        self.samples.0.lock().0.is_none_or(|last| last.elapsed() >= INTERVAL)
     }
 
     /// Keep a sample if the last one is a minute old. Returns whether it was.
@@ -32,7 +31,7 @@ impl Ui<'_> {
         if !self.is_sample_due() {
             return Ok(false);
         }
-        let (status, (free, _)) = (self.node.status()?, self.node.free_space()?);
+        let (status, (free, _)) = (self.inspector.status()?, self.inspector.free_space()?);
         let sample = Sample {
             time: jiff::Timestamp::now().to_string(),
             transactions: status.ledger.transactions,
@@ -42,7 +41,7 @@ impl Ui<'_> {
             memory: resident_memory(),
             free,
         };
-        let mut day = self.state.samples.0.lock();
+        let mut day = self.samples.0.lock();
         day.0 = Some(Instant::now());
         day.1.push_back(sample);
         if day.1.len() > KEPT {
@@ -52,17 +51,17 @@ impl Ui<'_> {
     }
 
     /// The samples of the last day.
-    pub(crate) fn samples(&self) -> Samples {
-        Samples { v: api::V, samples: self.state.samples.0.lock().1.iter().cloned().collect() }
+    pub fn samples(&self) -> Samples {
+        Samples { v: api::V, samples: self.samples.0.lock().1.iter().cloned().collect() }
     }
 }
 
-pub(in crate::features) static SAMPLER: Worker<Node> = Worker {
+pub static SAMPLER: Worker<Ui> = Worker {
     name: "samples",
     pace: Pace::every(Duration::from_secs(1)),
     backoff: |_| INTERVAL..=INTERVAL,
-    due: |node, _| Ok(only_if(Ui::of(node).is_sample_due())),
-    run: |node, _| Ui::of(node).take_sample().map(drop),
+    due: |ui, _| Ok(only_if(ui.is_sample_due())),
+    run: |ui, _| ui.take_sample().map(drop),
     problem: |_, error| Problem::task_failed("samples", "the charts lack a sample", error),
     finish: None,
 };

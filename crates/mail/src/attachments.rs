@@ -1,17 +1,17 @@
 //! Opens the files of a new message, and proves them.
 
-use super::Mail;
-use crate::api::{self, FileAt};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::content::{FileNote, Source};
-use crate::features::mail::format::letter::FILES;
-use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
-use crate::node::files::existing;
-use crate::proof_check::slice;
+use crate::Mail;
+use crate::format::content::{FileNote, Source};
+use crate::format::letter::FILES;
 use sha2::{Digest, Sha256};
 use std::io::{self, Cursor, Read};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, FileAt};
+use wizefs_evidence::proof_check::slice;
 use wizefs_fs::{BucketPath, FoundKind, Pieces, Verified};
+use wizefs_storage::files::{Files, existing};
+use wizefs_storage::log::Log;
 
 /// A slice contains whole groups of this many bytes.
 const GROUP_BYTES: u64 = 16 << 10;
@@ -41,7 +41,7 @@ impl<F: FnMut() -> Result<Box<dyn Read>>> Read for Unopened<F> {
     }
 }
 
-impl<'a> Mail<'a> {
+impl Mail {
     /// Open these files, and all files below these folders. `with_slices` if the recipient has wizefs.
     /// `left` gets a sentence for each link and special file in a folder.
     pub(super) fn attachments(
@@ -49,7 +49,7 @@ impl<'a> Mail<'a> {
         wanted: &[FileAt],
         with_slices: bool,
         left: &mut Vec<String>,
-    ) -> Result<Vec<Attachment<'a>>> {
+    ) -> Result<Vec<Attachment<'_>>> {
         let mut all = Vec::new();
         for FileAt { bucket, path, range } in wanted {
             let top = bucket_path(path.as_bytes())?;
@@ -76,7 +76,7 @@ impl<'a> Mail<'a> {
         most: usize,
         left: &mut Vec<String>,
     ) -> Result<Vec<BucketPath>> {
-        let bucket = self.node.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         let kind = if top.is_root() { FoundKind::Directory } else { existing(&fs, name, top)?.kind };
         let (mut files, mut open) = (Vec::new(), vec![(top.clone(), kind)]);
@@ -107,11 +107,11 @@ impl<'a> Mail<'a> {
         path: &BucketPath,
         mut note: FileNote,
         with_slices: bool,
-    ) -> Result<Attachment<'a>> {
+    ) -> Result<Attachment<'_>> {
         // Only the proof of a whole file always says that it is foreign.
-        let get = if note.range.is_none() { Node::get_marked } else { Node::get };
-        let (recorded, content) = get(self.node, name, path)?;
-        let (size, is_encrypted) = (recorded.stored.size, self.node.bucket(name)?.keys().is_some());
+        let get = if note.range.is_none() { Files::get_marked } else { Files::get };
+        let (recorded, content) = get(&self.files, name, path)?;
+        let (size, is_encrypted) = (recorded.stored.size, self.buckets.bucket(name)?.keys().is_some());
         if note.range.is_some_and(|[first, last]| first > last || last >= size) {
             let text = format!("{name}/{path} has {size} bytes, so this range does not exist");
             return Err(Error::new(Kind::Usage, text).hint("the first byte has the number 0"));
@@ -129,15 +129,15 @@ impl<'a> Mail<'a> {
                 && last - first < slice::MOST
         };
         let is_provable = note.range.is_none_or(|range| with_slices && !is_encrypted && is_exact(range));
-        let prove = if is_encrypted { Node::prove_opened } else { Node::prove };
-        let proof = is_provable.then(|| prove(self.node, name, path, false)).transpose()?;
+        let prove = if is_encrypted { Log::prove_opened } else { Log::prove };
+        let proof = is_provable.then(|| prove(&self.log, name, path, false)).transpose()?;
         if proof.as_ref().is_some_and(|proof| proof.txid != recorded.stored.txid) {
             return Err(changed(name, path));
         }
         // The sender has not chosen to show where a moved file was. People without wizefs get no proof anyway.
         if let Some(proof) = proof.filter(|proof| !with_slices || proof.former_path().is_none()) {
             // The route warns if the upload still fails when the letter is sealed.
-            crate::features::evidence::release(self.node)?;
+            wizefs_audit::evidence::release(&self.evidence)?;
             (note.proof, note.open) = (proof.proof, proof.open);
             if let Some([first, last]) = note.range {
                 let slice = content.slice(first, last)?;
@@ -145,9 +145,9 @@ impl<'a> Mail<'a> {
                 return Ok(Attachment { note, mtime_ns, source, content: Box::new(Cursor::new(slice)) });
             }
         }
-        let (node, name, path, range) = (self.node, name.clone(), path.clone(), note.range);
+        let (name, path, range) = (name.clone(), path.clone(), note.range);
         let open = move || -> Result<Box<dyn Read>> {
-            let (now, content) = get(node, &name, &path)?;
+            let (now, content) = get(&self.files, &name, &path)?;
             let is_same = now.blake3 == recorded.blake3;
             if is_same { Ok(Box::new(pieces(&content, range).into_reader())) } else { Err(changed(&name, &path)) }
         };

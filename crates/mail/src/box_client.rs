@@ -1,11 +1,9 @@
 //! Requests to a box. Its host is not trusted: every reply has a limit in bytes and in time, and a redirect may only lead to HTTPS.
 
-use super::format::box_protocol::{
+use crate::format::box_protocol::{
     BoxAddress, Challenge, Listed, Listing, PART_BYTES, PATH, Postmark, Puzzle, WAIT, id_of,
 };
-use super::format::is_hex;
-use crate::error::{Error, Kind, Result};
-use crate::web::{WebClient, cause, is_upgrade, location, pause_after, web_url};
+use crate::format::is_hex;
 use bytes::Bytes;
 use http_body::Frame;
 use http_body_util::{BodyExt, Limited, StreamBody};
@@ -18,7 +16,9 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 use url::Url;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::{Pieces, Verified};
+use wizefs_web::{WebClient, cause, is_upgrade, location, pause_after, web_url};
 
 /// How long connecting may take.
 const CONNECTING: Duration = Duration::from_secs(10);

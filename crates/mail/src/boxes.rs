@@ -1,16 +1,16 @@
 //! Adds, lists and removes boxes: those that this root keeps for others, and those from which it fetches.
 
-use super::Mail;
-use super::contacts::expect_name;
-use super::courier::Errand;
-use super::host::{ABOUT, About};
-use crate::api::{self, BucketRole};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::box_client::BoxClient;
-use crate::features::mail::format::box_protocol::{BoxAddress, host_address, id_of};
-use crate::features::mail::format::keys::Keys;
-use crate::features::mail::format::{json_line, random};
-use crate::web::{check_encrypted, web_url};
+use crate::Mail;
+use crate::box_client::BoxClient;
+use crate::contacts::expect_name;
+use crate::courier::Errand;
+use crate::format::box_protocol::{BoxAddress, host_address, id_of};
+use crate::format::keys::Keys;
+use crate::format::{json_line, random};
+use crate::host::{ABOUT, About};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, BucketRole};
+use wizefs_web::{check_encrypted, web_url};
 
 /// The usual size of a box, and the smallest one, in bytes.
 const QUOTA: u64 = 1 << 30;
@@ -18,12 +18,12 @@ const LEAST_QUOTA: u64 = 64 << 10;
 /// The fewest digits by which a box is named.
 const SHORT_ID: usize = 8;
 
-impl Mail<'_> {
+impl Mail {
     /// The boxes that this root keeps, and those that it uses.
     ///
     /// # Errors
     /// The bucket of boxes or the file of keys cannot be read.
-    pub(crate) fn boxes(&self) -> Result<api::Boxes> {
+    pub fn boxes(&self) -> Result<api::Boxes> {
         let mut boxes = api::Boxes { v: api::V, hosted: Vec::new(), used: Vec::new() };
         if let Some(store) = self.store_of(BucketRole::Boxes) {
             for id in store.box_ids()? {
@@ -34,7 +34,7 @@ impl Mail<'_> {
             }
         }
         boxes.hosted.sort_by(|one, other| one.name.cmp(&other.name));
-        for line in Keys::load(self.node.root())?.unwrap_or_default().boxes {
+        for line in Keys::load(&self.root)?.unwrap_or_default().boxes {
             let (BoxAddress { host, id }, _) = BoxAddress::of_line(&line)?;
             boxes.used.push(api::UsedBox { at: host, id, problem: self.problem_of(&Errand::Fetch(line)) });
         }
@@ -42,10 +42,10 @@ impl Mail<'_> {
     }
 
     /// The address at which others reach this node.
-    pub(in crate::features) fn public_address(&self, given: Option<&str>) -> Result<String> {
+    pub(crate) fn public_address(&self, given: Option<&str>) -> Result<String> {
         let usage = |text: &str, hint: &str| Error::new(Kind::Usage, text).hint(hint);
         let example = "name it like this: --at https://example.org";
-        match (given, self.node.listeners().sites) {
+        match (given, self.live_config.listeners().sites) {
             (Some(given), _) => host_address(given).ok_or_else(|| usage("this is not the address of a host", example)),
             (None, Some(address)) if !address.ip().is_unspecified() => Ok(format!("http://{address}")),
             (None, Some(_)) => Err(usage("the node does not know the address at which others reach it", example)),
@@ -60,13 +60,13 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Usage`] for the name, the quota, or if the address is unknown; [`Kind::Refused`] if the name is taken.
-    pub(crate) fn add_box(&self, name: &str, new: &api::NewBox) -> Result<api::BoxLine> {
+    pub fn add_box(&self, name: &str, new: &api::NewBox) -> Result<api::BoxLine> {
         expect_name(name)?;
         let (host, quota) = (self.public_address(new.at.as_deref())?, new.quota.unwrap_or(QUOTA));
         if quota < LEAST_QUOTA {
             return Err(Error::new(Kind::Usage, "a box has at least 64 KiB").hint("name a unit: --quota 500M"));
         }
-        let _turn = self.state.turn.lock();
+        let _turn = self.turn.lock();
         if self.boxes()?.hosted.iter().any(|hosted| hosted.name == name) {
             let error = Error::new(Kind::Refused, format!("{name} has a box here already"));
             return Err(error.hint(format!("if its line is lost, first: wizefs box remove {name}")));
@@ -80,7 +80,7 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Usage`] for the line, or for plain HTTP; [`Kind::Unreachable`] or [`Kind::NotFound`] if the box does not answer.
-    pub(crate) fn use_box(&self, request: &api::BoxLine) -> Result<api::Boxes> {
+    pub fn use_box(&self, request: &api::BoxLine) -> Result<api::Boxes> {
         // People paste the whole command that the host has sent them.
         let line = request.line.split_whitespace().last().unwrap_or_default();
         let (address, secret) = BoxAddress::of_line(line)?;
@@ -89,7 +89,7 @@ impl Mail<'_> {
         {
             check_encrypted(&host)?;
         }
-        BoxClient::new(address, self.node.stopping())?.list(secret, "")?;
+        BoxClient::new(address, self.runner.stopping())?.list(secret, "")?;
         self.changed_me(&|keys| {
             keys.boxes.retain(|known| !known.ends_with(secret));
             keys.boxes.push(line.to_owned());
@@ -101,7 +101,7 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`].
-    pub(crate) fn remove_box(&self, name: &str) -> Result<api::Boxes> {
+    pub fn remove_box(&self, name: &str) -> Result<api::Boxes> {
         let boxes = self.boxes()?;
         if let Some(hosted) = boxes.hosted.iter().find(|hosted| hosted.name == name) {
             let store = self.made_store(BucketRole::Boxes)?;

@@ -4,16 +4,16 @@
 //! from the box. Other small letters wait, because the end of a share must not overtake its message. Hanging up needs no letter,
 //! because the browsers see their data channel close.
 
-use super::Mail;
-use super::contacts::Person;
-use super::conversation::Filed;
-use super::courier::Errand;
-use super::store::{Store, time_name};
-use crate::api::{self, Call, CallState, CallStep};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::letter::{Note, NoteKind, SDP_BYTES, text_of};
-use crate::features::mail::format::signed::Signed;
+use crate::Mail;
+use crate::contacts::Person;
+use crate::conversation::Filed;
+use crate::courier::Errand;
+use crate::format::letter::{Note, NoteKind, SDP_BYTES, text_of};
+use crate::format::signed::Signed;
+use crate::store::{Store, time_name};
 use jiff::{SignedDuration, Timestamp};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, Call, CallState, CallStep};
 
 /// An offer rings for this long, by the clocks of both sides.
 const RINGING: SignedDuration = SignedDuration::from_mins(2);
@@ -87,12 +87,12 @@ impl Store<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     /// Send a step of a call. `re` is the id of the offer.
     ///
     /// # Errors
     /// [`Kind::Usage`]; [`Kind::TooLarge`]; [`Kind::Refused`] without boxes, and if the call is over or answered.
-    pub(super) fn send_call(&self, who: &str, call: Call, re: Option<&str>) -> Result<api::Messages> {
+    pub fn send_call(&self, who: &str, call: Call, re: Option<&str>) -> Result<api::Messages> {
         let usage = |text: &str| Err(Error::new(Kind::Usage, text).without_hint());
         if call.bytes() > SDP_BYTES {
             return Err(Error::new(Kind::TooLarge, "a session description has at most 32 KiB").without_hint());
@@ -106,7 +106,7 @@ impl Mail<'_> {
         let (store, person) = self.known_person(who)?;
         let card = person.card().filter(|_| person.box_address().is_some());
         let card = card.ok_or_else(|| refused(format!("{who} is not a contact with a box")))?;
-        let _one_at_a_time = self.state.calling.lock();
+        let _one_at_a_time = self.calling.lock();
         let me = self.me()?;
         if me.card.r#box.is_none() {
             return Err(refused("you have no box, so no answer can reach you").hint("wizefs box use LINE"));
@@ -123,7 +123,7 @@ impl Mail<'_> {
     }
 
     /// The calls of the last minutes with contacts. There are none while the bucket of messages is locked.
-    pub(super) fn recent_calls(&self) -> Result<api::RecentCalls> {
+    pub fn recent_calls(&self) -> Result<api::RecentCalls> {
         match self.message_store().and_then(|store| store.map(|store| recent_calls(&store)).transpose()) {
             Err(error) if error.kind != Kind::Passphrase => Err(error),
             calls => Ok(api::RecentCalls { v: api::V, calls: calls.unwrap_or_default().unwrap_or_default() }),

@@ -1,14 +1,14 @@
 //! People: a folder for each, with the card and the conversation. Strangers who have written are below `.requests`.
 
-use super::Mail;
-use super::identity::{CARD, Me};
-use super::store::Store;
-use crate::api::{self, BucketRole};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::box_protocol::BoxAddress;
-use crate::features::mail::format::card::{self, Card, NAME_BYTES, check_code};
-use crate::features::mail::format::sealing;
-use crate::features::mail::format::signed::Signed;
+use crate::Mail;
+use crate::format::box_protocol::BoxAddress;
+use crate::format::card::{self, Card, NAME_BYTES, check_code};
+use crate::format::sealing;
+use crate::format::signed::Signed;
+use crate::identity::{CARD, Me};
+use crate::store::Store;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, BucketRole};
 use wizefs_ledger::{AddressHash, PublicKey};
 
 /// The folder of strangers.
@@ -16,7 +16,7 @@ pub(super) const REQUESTS: &str = ".requests";
 /// The folder for what was sealed with a passphrase, or for an age recipient without a name.
 pub(super) const OTHERS: &str = ".others";
 /// The recipient that stands for everybody who knows a passphrase.
-pub(crate) const PASSPHRASE: &str = "passphrase";
+pub const PASSPHRASE: &str = "passphrase";
 
 /// How files are sealed for a person.
 #[derive(Clone)]
@@ -140,8 +140,8 @@ impl Store<'_> {
     /// Store a card. The new keys of a contact go on the ledger, so that its tokens here follow them.
     pub(super) fn save_person(&self, person: &Person) -> Result<()> {
         for handover in person.card().filter(|_| !person.is_stranger()).iter().flat_map(|card| card.handovers()) {
-            if !self.node.has_handover(&handover)?
-                && let Err(error) = self.node.record_handover(&handover)
+            if !self.mail.chain.has_handover(&handover)?
+                && let Err(error) = self.mail.wallets.record_handover(&handover)
             {
                 tracing::warn!("the new key of a contact is not recorded: {error}");
                 break;
@@ -152,7 +152,7 @@ impl Store<'_> {
     }
 
     fn contact(&self, person: &Person) -> Result<api::Contact> {
-        let (card, own) = (person.card(), self.mail().mail_signer()?);
+        let (card, own) = (person.card(), self.mail.mail_signer()?);
         Ok(api::Contact {
             name: person.name.clone(),
             request: person.is_stranger(),
@@ -214,7 +214,7 @@ impl Me<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     /// The bucket of messages and a person in it.
     pub(super) fn known_person(&self, name: &str) -> Result<(Store<'_>, Person)> {
         if name == PASSPHRASE || sealing::is_recipient(name).then(|| sealing::recipient(name)).transpose()?.is_some() {
@@ -229,7 +229,7 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn contacts(&self) -> Result<api::Contacts> {
+    pub fn contacts(&self) -> Result<api::Contacts> {
         let (mut contacts, mut problems) = (Vec::new(), Vec::new());
         if let Some(store) = self.message_store()? {
             let people;
@@ -240,7 +240,7 @@ impl Mail<'_> {
     }
 
     /// The verifier key of the log on a contact's card.
-    pub(in crate::features) fn log_of_contact(&self, name: &str) -> Result<String> {
+    pub(crate) fn log_of_contact(&self, name: &str) -> Result<String> {
         let store = self.message_store()?.ok_or_else(|| unknown(name))?;
         let person = store.person(name)?.ok_or_else(|| unknown(name))?;
         let no_card = || Error::new(Kind::Usage, format!("{name} has no card, so the key of the log is not known"));
@@ -248,20 +248,20 @@ impl Mail<'_> {
     }
 
     /// The names and present keys of the contacts. There are none while the bucket of messages is locked.
-    pub(in crate::features) fn contact_keys(&self) -> Vec<(String, PublicKey)> {
+    pub fn contact_keys(&self) -> Vec<(String, PublicKey)> {
         let people = self.store_of(BucketRole::Messages).and_then(|store| store.people().ok()).unwrap_or_default();
         let contacts = people.iter().filter(|person| !person.is_stranger());
         contacts.filter_map(|person| Some((person.name.clone(), person.card()?.key))).collect()
     }
 
     /// The names and keys of the contacts whose cards name another log than this one.
-    pub(in crate::features) fn contacts_elsewhere(&self) -> Vec<(String, PublicKey)> {
-        let is_elsewhere = |name: &str| self.log_of_contact(name).is_ok_and(|log| log != self.node.ledger().vkey());
+    pub fn contacts_elsewhere(&self) -> Vec<(String, PublicKey)> {
+        let is_elsewhere = |name: &str| self.log_of_contact(name).is_ok_and(|log| log != self.ledger.vkey());
         self.contact_keys().into_iter().filter(|(name, _)| is_elsewhere(name)).collect()
     }
 
     /// The same contacts with their addresses: that of the current key, and the lasting one on the card.
-    pub(in crate::features) fn addresses_elsewhere(&self) -> Vec<(String, AddressHash)> {
+    pub fn addresses_elsewhere(&self) -> Vec<(String, AddressHash)> {
         let on_card =
             |name: &str| self.store_of(BucketRole::Messages)?.person(name).ok()??.card()?.address.parse().ok();
         let mut addresses = Vec::new();
@@ -276,9 +276,9 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Usage`]; [`Kind::Damaged`] for a forged card; [`Kind::Refused`] if the name or the card belongs to another contact.
-    pub(crate) fn add_contact(&self, name: &str, given: &str) -> Result<api::ContactChanged> {
+    pub fn add_contact(&self, name: &str, given: &str) -> Result<api::ContactChanged> {
         expect_name(name)?;
-        let _turn = self.state.turn.lock();
+        let _turn = self.turn.lock();
         let given = given.trim_start_matches('\u{feff}').trim();
         let reach = if is_address(given) { self.known_person(given)?.1.reach } else { Reach::parse(given)? };
         let me = self.me()?;
@@ -294,14 +294,14 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`].
-    pub(crate) fn remove_contact(&self, name: &str) -> Result<api::ContactChanged> {
-        let _turn = self.state.turn.lock();
+    pub fn remove_contact(&self, name: &str) -> Result<api::ContactChanged> {
+        let _turn = self.turn.lock();
         let store = self.message_store()?.ok_or_else(|| unknown(name))?;
         let person = store.person(name)?.ok_or_else(|| unknown(name))?;
         let contact = store.contact(&person)?;
         store.cancel_queued(&person)?;
         if person.is_stranger() {
-            self.state.dismissed.lock().insert(person.name.clone(), jiff::Timestamp::now());
+            self.dismissed.lock().insert(person.name.clone(), jiff::Timestamp::now());
         }
         store.remove(&if person.is_stranger() { person.folder } else { format!("{name}/{CARD}") })?;
         store.commit()?;

@@ -1,18 +1,18 @@
 //! Reads conversations. A message is the note `TIME-ID.json`, and files with other endings say what became of it.
 
-use super::Mail;
-use super::calls::Outcome;
-use super::contacts::{OTHERS, PASSPHRASE, Person};
-use super::courier::Errand;
-use super::store::{Store, time_name};
-use crate::api::{self, Delivery};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::content::{FileNote, Source};
-use crate::features::mail::format::is_hex;
-use crate::features::mail::format::letter::{Note, NoteKind};
-use crate::features::mail::format::signed::Signed;
-use crate::node::access::Caller;
-use crate::node::chain::history::Names;
+use crate::Mail;
+use crate::calls::Outcome;
+use crate::contacts::{OTHERS, PASSPHRASE, Person};
+use crate::courier::Errand;
+use crate::format::content::{FileNote, Source};
+use crate::format::is_hex;
+use crate::format::letter::{Note, NoteKind};
+use crate::format::signed::Signed;
+use crate::store::{Store, time_name};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, Delivery};
+use wizefs_storage::access::Caller;
+use wizefs_storage::log::Names;
 
 /// The ending of the postmark.
 pub(super) const POSTED: &str = "posted";
@@ -109,15 +109,15 @@ impl Store<'_> {
         Ok(match filed.note.by_hand {
             true => (Delivery::ByHand, None),
             false if self.has(&filed.path(POSTED))? => (Delivery::Posted, None),
-            false => (Delivery::Waiting, self.mail().problem_of(&Errand::posting(who, filed.note.call().is_some()))),
+            false => (Delivery::Waiting, self.mail.problem_of(&Errand::posting(who, filed.note.call().is_some()))),
         })
     }
 
     /// The name under which a file was sent, while its bucket is unlocked. Otherwise the message is shown without it.
     fn name_at(&self, source: &Source) -> Option<String> {
-        let logged = self.node.logged(&source.txid.parse().ok()?).ok()??;
-        self.node.unlocked_keys(&api::log_line::bucket_id(&logged)?)?;
-        let line = Names::new(Caller::node()).line(self.node, &logged).ok()?;
+        let logged = self.mail.chain.logged(&source.txid.parse().ok()?).ok()??;
+        self.mail.buckets.unlocked_keys(&api::log_line::bucket_id(&logged)?)?;
+        let line = Names::new(Caller::node()).line(&self.mail.log, &logged).ok()?;
 
         let whole = format!("{}/{}", line.bucket?, line.path.text());
         let parts: Vec<&str> = whole.split('/').collect();
@@ -128,7 +128,7 @@ impl Store<'_> {
     pub(super) fn message(&self, filed: &Filed<'_>) -> Result<api::Message> {
         let Filed { person, note, .. } = filed;
         let time_of = |kind| self.note_at(&filed.path_of(kind)).map(|note| note.map(|note| note.time.clone()));
-        let (mine, received) = (note.from == self.node.wallet().0, time_of(NoteKind::Received)?);
+        let (mine, received) = (note.from == self.mail.chain.wallet().0, time_of(NoteKind::Received)?);
         let ended = time_of(NoteKind::Ended)?.or_else(|| note.until.clone().filter(|_| note.is_over()));
         let (state, problem) =
             if mine && received.is_none() { self.delivery(filed)? } else { (Delivery::Received, None) };
@@ -187,12 +187,12 @@ impl Store<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     /// The newest `most` messages of a conversation, after the one with the id `after`.
     ///
     /// # Errors
     /// [`Kind::NotFound`] for the person or the id; [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn messages(&self, who: &str, after: Option<&str>, most: usize) -> Result<api::Messages> {
+    pub fn messages(&self, who: &str, after: Option<&str>, most: usize) -> Result<api::Messages> {
         let (store, person) = self.known_person(who)?;
         let mut found = store.conversation(&person, after, most)?;
         found.messages.retain(|shown| shown.who == who);
@@ -203,7 +203,7 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn shares(&self) -> Result<api::Messages> {
+    pub fn shares(&self) -> Result<api::Messages> {
         let mut all = api::Messages::of(Vec::new());
         let Some(store) = self.message_store()? else { return Ok(all) };
         for person in store.people()?.into_iter().chain([Person::other(PASSPHRASE)]) {

@@ -1,23 +1,23 @@
 //! The task that delivers and fetches letters. Each contact and each box has a worker, so that a slow host delays no other.
 
-use super::Mail;
-use super::receive::Refusal;
-use crate::api::{self, BucketRole};
-use crate::clock::DAY;
-use crate::error::{Kind, Result};
-use crate::features::mail::box_client::BoxClient;
-use crate::features::mail::format::box_protocol::{BoxAddress, Listed};
-use crate::features::mail::format::keys::Keys;
-use crate::features::mail::format::letter::Note;
-use crate::features::mail::format::now;
-use crate::http::blocking;
-use crate::node::{Node, Role};
-use crate::problem::{Code, Problem};
+use crate::Mail;
+use crate::box_client::BoxClient;
+use crate::format::box_protocol::{BoxAddress, Listed};
+use crate::format::keys::Keys;
+use crate::format::letter::Note;
+use crate::format::now;
+use crate::receive::Refusal;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use wizefs_api::clock::DAY;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::problem::{Code, Problem};
+use wizefs_api::{self as api, BucketRole};
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::run_mode::RunMode;
 
 /// The longest time between two looks for work, and between two attempts.
 const LONGEST: Duration = Duration::from_secs(60);
@@ -66,19 +66,18 @@ struct Seen {
 }
 
 /// Deliver and fetch until the node stops.
-pub(crate) async fn carry_mail(node: Arc<Node>) {
-    let (mut workers, mut stopping) = (JoinSet::new(), node.stopping());
-    let mut keys = node.keys_changed();
-    while !node.is_stopping() {
-        let planner = Arc::clone(&node);
-        let (errands, pause) =
-            blocking(move || Ok(Mail::of(&planner).plan_mail())).await.unwrap_or((Vec::new(), LONGEST));
+pub async fn carry_mail(mail: Arc<Mail>) {
+    let (mut workers, mut stopping) = (JoinSet::new(), mail.runner.stopping());
+    let mut keys = mail.chain.keys_changed();
+    while !mail.runner.is_stopping() {
+        let planner = Arc::clone(&mail);
+        let (errands, pause) = blocking(move || Ok(planner.plan_mail())).await.unwrap_or((Vec::new(), LONGEST));
         for errand in errands {
-            let node = Arc::clone(&node);
-            workers.spawn_blocking(move || Mail::of(&node).attempt(&errand));
+            let mail = Arc::clone(&mail);
+            workers.spawn_blocking(move || mail.attempt(&errand));
         }
         tokio::select! {
-            () = Mail::of(&node).state.work.notified() => {}
+            () = mail.work.notified() => {}
             () = tokio::time::sleep(pause) => {}
             Some(_) = workers.join_next() => {}
             _ = keys.changed() => {}
@@ -88,14 +87,14 @@ pub(crate) async fn carry_mail(node: Arc<Node>) {
     while workers.join_next().await.is_some() {}
 }
 
-impl Mail<'_> {
+impl Mail {
     /// Deliver and fetch once, if this node runs only for one command. The reply has the problems.
     ///
     /// # Errors
     /// [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn exchange_mail(&self) -> Result<api::Messages> {
+    pub fn exchange_mail(&self) -> Result<api::Messages> {
         let mut done = api::Messages::of(Vec::new());
-        if self.node.role() != Role::Command {
+        if self.run_mode != RunMode::Command {
             return Ok(done);
         }
         // Fetching comes first, because it brings new cards and leads to receipts.
@@ -127,12 +126,12 @@ impl Mail<'_> {
 
         // A locked bucket of messages is not an error.
         let mut errors = swept.as_ref().err().into_iter().chain(errands.as_ref().err());
-        *self.state.planning_error.lock() = errors.find(|error| error.kind != Kind::Passphrase).cloned();
+        *self.planning_error.lock() = errors.find(|error| error.kind != Kind::Passphrase).cloned();
 
         let (mut wanted, due) = errands.unwrap_or((BTreeSet::new(), i64::MAX));
         let seconds = due.min(swept.unwrap_or(i64::MAX)).saturating_sub(now()).max(1);
         let mut pause = Duration::from_secs(seconds.unsigned_abs()).min(LONGEST);
-        let mut errands = self.state.errands.lock();
+        let mut errands = self.errands.lock();
         errands.retain(|errand, attempts| attempts.is_running || wanted.contains(errand));
         let mut free = WORKERS.saturating_sub(errands.values().filter(|attempts| attempts.is_running).count());
         wanted.retain(|errand| {
@@ -149,18 +148,18 @@ impl Mail<'_> {
 
     fn attempt(&self, errand: &Errand) {
         let start = Instant::now();
-        let seen = self.state.errands.lock().get_mut(errand).and_then(|attempts| attempts.seen.take());
+        let seen = self.errands.lock().get_mut(errand).and_then(|attempts| attempts.seen.take());
         let result = match errand {
             Errand::Fetch(line) => self.empty_box(line, seen),
             Errand::Deliver(who) | Errand::Call(who) => self.deliver(who, errand).map(|()| None),
         };
-        let mut errands = self.state.errands.lock();
+        let mut errands = self.errands.lock();
         let attempts = errands.entry(errand.clone()).or_default();
         let before = std::mem::take(attempts).failing;
         match result {
             Ok(seen) => (attempts.seen, attempts.not_before) = (seen, Some(start + SHORTEST)),
             Err(error) => {
-                if before.is_none() && self.node.role() != Role::Command && !self.node.is_stopping() {
+                if before.is_none() && self.run_mode != RunMode::Command && !self.runner.is_stopping() {
                     tracing::warn!("messages wait: {error}");
                     if let Errand::Deliver(who) | Errand::Call(who) = errand {
                         self.mail_changed(who, None);
@@ -175,9 +174,9 @@ impl Mail<'_> {
     }
 
     /// The boxes and contacts that cannot be reached. Their hosts may be switched off overnight.
-    pub(in crate::features) fn problems(&self) -> Vec<Problem> {
+    pub fn problems(&self) -> Vec<Problem> {
         let mut found = Vec::new();
-        for (errand, attempts) in self.state.errands.lock().iter() {
+        for (errand, attempts) in self.errands.lock().iter() {
             let Some((_, why)) = &attempts.failing else { continue };
             let (subject, what) = match errand {
                 Errand::Fetch(_) => ("", "messages are not fetched".to_owned()),
@@ -189,7 +188,7 @@ impl Mail<'_> {
             found.push(Problem::new(Code::MAIL_FAILED, subject, format!("{what}: {why}"), remedy).after(DAY));
         }
 
-        if let Some(error) = &*self.state.planning_error.lock() {
+        if let Some(error) = &*self.planning_error.lock() {
             found.push(Problem::task_failed("mail", "messages wait", error));
         }
         found
@@ -197,35 +196,37 @@ impl Mail<'_> {
 
     /// Why the last attempt has failed.
     pub(super) fn problem_of(&self, errand: &Errand) -> Option<String> {
-        self.state.errands.lock().get(errand)?.failing.as_ref().map(|(_, why)| why.clone())
+        self.errands.lock().get(errand)?.failing.as_ref().map(|(_, why)| why.clone())
     }
 
     /// End the pause after a failure, because the user has done something.
     pub(super) fn hurry(&self, errand: &Errand) {
-        self.state.errands.lock().entry(errand.clone()).or_default().not_before = None;
-        self.state.work.notify_one();
+        self.errands.lock().entry(errand.clone()).or_default().not_before = None;
+        self.work.notify_one();
     }
 
     /// Look at the postponed letters again, because the contacts have changed.
     pub(super) fn retry_postponed(&self) {
-        self.state.contacts_changed.send_replace(());
+        self.contacts_changed.send_replace(());
     }
 
     /// Fetch the letters of a box, as soon as its list differs from the one that was seen.
     fn empty_box(&self, line: &str, seen: Option<Seen>) -> Result<Option<Seen>> {
         let (address, secret) = BoxAddress::of_line(line)?;
-        let client = BoxClient::new(address.clone(), self.node.stopping())?;
+        let client = BoxClient::new(address.clone(), self.runner.stopping())?;
         let (listing, before, contacts) = match seen {
-            None => (client.list(secret, "")?, BTreeSet::new(), self.state.contacts_changed.subscribe()),
+            None => (client.list(secret, "")?, BTreeSet::new(), self.contacts_changed.subscribe()),
             Some(Seen { tag, postponed, contacts }) => {
-                match BoxClient::new(address.clone(), self.node.stopping())?.until(contacts.clone()).list(secret, &tag)
+                match BoxClient::new(address.clone(), self.runner.stopping())?
+                    .until(contacts.clone())
+                    .list(secret, &tag)
                 {
                     Err(error) if error.kind == Kind::Stopping => return Ok(None),
                     listing => (listing?, postponed, contacts),
                 }
             }
         };
-        let is_used = Keys::load(self.node.root())?.is_some_and(|keys| keys.boxes.iter().any(|used| used == line));
+        let is_used = Keys::load(&self.root)?.is_some_and(|keys| keys.boxes.iter().any(|used| used == line));
         if !is_used || self.store_of(BucketRole::Messages).is_none() {
             return Ok(None);
         }
@@ -261,7 +262,7 @@ impl Mail<'_> {
 
     /// Fetch the steps of calls while another thread is busy with the box. Other letters stay, because their order matters.
     fn take_calls(&self, address: BoxAddress, secret: &str, has_ended: watch::Receiver<()>) {
-        let Ok(client) = BoxClient::new(address, self.node.stopping()) else { return };
+        let Ok(client) = BoxClient::new(address, self.runner.stopping()) else { return };
         let (client, mut tag, mut opened) = (client.until(has_ended), String::new(), BTreeSet::new());
         while let Ok(listing) = client.list(secret, &tag) {
             let small = listing.letters.iter().filter(|listed| listed.size <= CALL_BYTES);

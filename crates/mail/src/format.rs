@@ -2,30 +2,30 @@
 //!
 //! Nothing here knows the node. The commands use it too.
 
-pub(crate) mod box_protocol;
-pub(crate) mod card;
+pub mod box_protocol;
+pub mod card;
 pub(crate) mod content;
-pub(crate) mod keys;
-pub(crate) mod letter;
-pub(crate) mod sealing;
+pub mod keys;
+pub mod letter;
+pub mod sealing;
 pub(crate) mod signed;
 #[cfg(test)]
 mod tests;
 pub(crate) mod zipped;
 
-use crate::error::{Error, Kind, Result};
+use wizefs_api::error::{Error, Kind, Result};
 
 /// Seconds in a day.
 pub(crate) const DAY: i64 = 86_400;
 
 /// Seconds since 1970.
-pub(crate) fn now() -> i64 {
+pub fn now() -> i64 {
     jiff::Timestamp::now().as_second()
 }
 
 /// 32 random bytes.
 pub(crate) fn random() -> Result<[u8; 32]> {
-    crate::random::bytes().map_err(|e| Error::io(Kind::Failed, "no random numbers", &e))
+    wizefs_api::random::bytes().map_err(|e| Error::io(Kind::Failed, "no random numbers", &e))
 }
 
 /// Whether a text is this many lower-case hex digits.

@@ -1,19 +1,19 @@
 //! What everybody may do with a box that this root keeps: post a letter; and with a secret, list, fetch and delete.
 
-use super::Mail;
-use super::parts::Partial;
-use super::store::{Store, time_name};
-use crate::api::{self, BucketRole};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::box_protocol::{Challenge, Listed, Listing, Posting, Postmark, Puzzle, id_of};
-use crate::features::mail::format::{DAY, is_hex, now, random, sealing};
-use crate::name::bucket_path;
+use crate::Mail;
+use crate::format::box_protocol::{Challenge, Listed, Listing, Posting, Postmark, Puzzle, id_of};
+use crate::format::{DAY, is_hex, now, random, sealing};
+use crate::parts::Partial;
+use crate::store::{Store, time_name};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::sync::atomic::{AtomicI64, Ordering};
 use tokio::sync::watch;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::bucket_path;
+use wizefs_api::{self as api, BucketRole};
 use wizefs_fs::Verified;
 
 /// The file that makes a folder a box.
@@ -100,7 +100,7 @@ impl Store<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     fn hosted(&self, id: &str) -> Result<(Store<'_>, About)> {
         let store = self.store_of(BucketRole::Boxes).filter(|_| is_hex(id, 64)).ok_or_else(missing)?;
         let about = store.about(id)?.ok_or_else(missing)?;
@@ -119,9 +119,9 @@ impl Mail<'_> {
         if posting.size > about.quota {
             return Err(Error::new(Kind::TooLarge, "the letter is larger than the box"));
         }
-        let (key, mut arriving) = ((id.to_owned(), posting.letter.clone()), self.state.host.arriving.lock());
+        let (key, mut arriving) = ((id.to_owned(), posting.letter.clone()), self.host.arriving.lock());
         let mut sizes: Vec<u64> = arriving.iter().filter(|((to, _), _)| to == id).map(|(_, size)| *size).collect();
-        sizes.extend(self.state.host.partial.others(&key));
+        sizes.extend(self.host.partial.others(&key));
         if sizes.len() >= ARRIVING || arriving.contains_key(&key) {
             return Err(Error::new(Kind::Overloaded, "too many letters at once"));
         }
@@ -130,13 +130,13 @@ impl Mail<'_> {
             return Err(Error::new(Kind::NoSpace, "the box is full"));
         }
         arriving.insert(key.clone(), posting.size);
-        Ok(Reserved(&self.state.host, key))
+        Ok(Reserved(&self.host, key))
     }
 
     /// The challenge for the stamp of a letter, if the box has room for it.
-    pub(crate) fn box_challenge(&self, id: &str, posting: &Posting) -> Result<Challenge> {
+    pub fn box_challenge(&self, id: &str, posting: &Posting) -> Result<Challenge> {
         drop(self.reserve(id, posting)?);
-        let mut stamps = self.state.host.stamps.lock();
+        let mut stamps = self.host.stamps.lock();
         if stamps.0.is_empty() {
             stamps.0 = api::hex(&random()?);
         }
@@ -145,7 +145,7 @@ impl Mail<'_> {
 
     /// Check the stamp of a letter, and use it up. This does not wait for the disk.
     pub(crate) fn cancel_stamp(&self, id: &str, posting: &Posting) -> Result<()> {
-        let mut stamps = self.state.host.stamps.lock();
+        let mut stamps = self.host.stamps.lock();
         let is_solved = |stamp: &u64| Puzzle::new(&stamps.0, id, &posting.letter).is_solved_by(*stamp);
         let stamp = posting.stamp.filter(|_| !stamps.0.is_empty() && is_hex(&posting.letter, 64)).filter(is_solved);
         if !stamp.is_some_and(|stamp| stamps.1.insert((posting.letter.clone(), stamp))) {
@@ -174,27 +174,27 @@ impl Mail<'_> {
             }
         };
         let postmark = self.postmark(&store, &path);
-        self.state.host.next_end.fetch_min(end, Ordering::AcqRel);
-        self.state.host.news.send_replace(());
-        self.state.work.notify_one();
+        self.host.next_end.fetch_min(end, Ordering::AcqRel);
+        self.host.news.send_replace(());
+        self.work.notify_one();
         postmark
     }
 
     fn postmark(&self, store: &Store<'_>, path: &str) -> Result<Postmark> {
         // The transaction is looked up first, because the owner may fetch and delete the letter at any moment.
         let api::Stored { txid, sha256, .. } =
-            self.node.recorded(&store.bucket, &bucket_path(path.as_bytes())?)?.stored;
+            self.files.recorded(&store.bucket, &bucket_path(path.as_bytes())?)?.stored;
         store.commit()?;
-        let proof = txid.as_ref().and_then(|txid| self.node.ledger().prove(&txid.parse().ok()?).ok()?);
+        let proof = txid.as_ref().and_then(|txid| self.ledger.prove(&txid.parse().ok()?).ok()?);
         Ok(Postmark { txid, sha256, proof: proof.map(|proof| proof.to_text()) })
     }
 
     /// A signal that changes with each new letter.
-    pub(crate) fn box_news(&self) -> watch::Receiver<()> {
-        self.state.host.news.subscribe()
+    pub fn box_news(&self) -> watch::Receiver<()> {
+        self.host.news.subscribe()
     }
 
-    pub(crate) fn box_list(&self, id: &str, secret: &str) -> Result<Listing> {
+    pub fn box_list(&self, id: &str, secret: &str) -> Result<Listing> {
         let mut kept = self.owned(id, secret)?.kept(id, "")?;
         kept.retain(|kept| kept.end > now());
         let tag = id_of(&kept.iter().map(|kept| kept.path.as_str()).collect::<String>());
@@ -204,14 +204,14 @@ impl Mail<'_> {
         })
     }
 
-    pub(crate) fn box_fetch(&self, id: &str, secret: &str, letter: &str) -> Result<Verified> {
+    pub fn box_fetch(&self, id: &str, secret: &str, letter: &str) -> Result<Verified> {
         let store = self.owned(id, secret)?;
         let kept = store.kept_letter(id, letter)?.filter(|kept| kept.end > now()).ok_or_else(missing)?;
         store.open(&kept.path)?.ok_or_else(missing)
     }
 
     /// Delete a letter if it is there, for the owner of the box or for its sender.
-    pub(crate) fn box_delete(&self, id: &str, secret: &str, letter: &str) -> Result<()> {
+    pub fn box_delete(&self, id: &str, secret: &str, letter: &str) -> Result<()> {
         let store = if id_of(secret) == letter { self.hosted(id)?.0 } else { self.owned(id, secret)? };
         let Some(kept) = store.kept_letter(id, letter)? else { return Ok(()) };
         store.remove(&kept.path)?;
@@ -220,8 +220,8 @@ impl Mail<'_> {
 
     /// Delete the letters whose time is over. Returns when the next one ends.
     pub(super) fn sweep_boxes(&self) -> Result<i64> {
-        let next_end = &self.state.host.next_end;
-        self.state.host.partial.drop_stale();
+        let next_end = &self.host.next_end;
+        self.host.partial.drop_stale();
         let Some(store) = self.store_of(BucketRole::Boxes) else { return Ok(i64::MAX) };
         if next_end.load(Ordering::Acquire) <= now() {
             // If this fails, it is tried again in an hour.

@@ -1,20 +1,19 @@
 //! The keys and the card of this root. Both follow the month, the key of the wallet, and the box.
 
-use super::Mail;
-use super::store::Store;
-use crate::api::{self, BucketRole};
-use crate::config;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::box_protocol::BoxAddress;
-use crate::features::mail::format::card::{Card, NAME_BYTES};
-use crate::features::mail::format::keys::Keys;
-use crate::features::mail::format::letter::{Note, NoteKind};
-use crate::features::mail::format::signed::Signed;
-use crate::features::mail::format::{json_line, now, random};
-use crate::node::cluster::Cluster;
-use crate::node::own_name;
+use crate::Mail;
+use crate::format::box_protocol::BoxAddress;
+use crate::format::card::{Card, NAME_BYTES};
+use crate::format::keys::Keys;
+use crate::format::letter::{Note, NoteKind};
+use crate::format::signed::Signed;
+use crate::format::{json_line, now, random};
+use crate::store::Store;
 use jiff::{SignedDuration, Timestamp};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, BucketRole};
+use wizefs_datadir::config;
 use wizefs_ledger::Wallet;
+use wizefs_storage::members::own_name;
 use zeroize::Zeroizing;
 
 /// The name of a card: this root's at the top of the bucket, and that of each person in the folder of the conversation.
@@ -57,10 +56,10 @@ impl Me<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     /// The key that signs cards and letters.
     pub(super) fn mail_signer(&self) -> Result<Wallet> {
-        Ok(self.node.ledger().final_signer()?)
+        Ok(self.ledger.final_signer()?)
     }
 
     /// This root with its present card. The bucket and the keys are created on first use.
@@ -70,9 +69,9 @@ impl Mail<'_> {
 
     /// The same, after a change of the name or the boxes.
     pub(super) fn changed_me(&self, change: &dyn Fn(&mut Keys)) -> Result<Me<'_>> {
-        let _one_at_a_time = self.state.identity.lock();
+        let _one_at_a_time = self.identity.lock();
         let (store, wallet) = (self.made_store(BucketRole::Messages)?, self.mail_signer()?);
-        let (saved, path) = (Keys::load(self.node.root())?, self.node.root().sealing_key());
+        let (saved, path) = (Keys::load(&self.root)?, self.root.sealing_key());
         if saved.is_none() && store.has(CARD)? {
             let text = format!("{} is missing, and letters cannot be opened without it", path.display());
             let hint = format!("restore it from a copy; to begin with new keys: wizefs remove card {}", store.bucket);
@@ -83,7 +82,7 @@ impl Mail<'_> {
         let card = self.renew_card(&mut keys, &wallet)?;
         if saved.as_ref() != Some(&keys) {
             config::save(&path, Zeroizing::new(json_line(&keys)?).as_bytes(), 0o600)?;
-            self.state.work.notify_one();
+            self.work.notify_one();
         }
         let me = Me { store, keys, card, wallet };
         me.announce()?;
@@ -96,20 +95,20 @@ impl Mail<'_> {
         if keys.name.is_empty() {
             keys.name = own_name().to_string();
         }
-        let handovers = self.node.ledger().handovers(wallet.public())?;
+        let handovers = self.ledger.handovers(wallet.public())?;
         let used = keys.boxes.last().map(|line| BoxAddress::of_line(line)).transpose()?;
         let card = Card {
             v: 1,
             name: keys.name.clone(),
-            address: self.node.wallet().0,
+            address: self.chain.wallet().0,
             public_key: wallet.public().to_string(),
             handovers: handovers.iter().map(ToString::to_string).collect(),
             age,
             age_x25519,
             monthly,
             r#box: used.map(|(address, _)| address.to_string()),
-            log: self.node.ledger().vkey(),
-            stake: Cluster::of(self.node).stake_key()?.map(|key| key.to_string()),
+            log: self.ledger.vkey(),
+            stake: self.agreement.stake_key()?.map(|key| key.to_string()),
             time: old.as_ref().map(|old| old.time.clone()).unwrap_or_default(),
         };
         if let Some(old) = old.filter(|old| **old == card) {
@@ -127,7 +126,7 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::Usage`] for the name; [`Kind::Passphrase`] while the bucket of messages is locked.
-    pub(crate) fn card(&self, name: Option<&str>) -> Result<api::OwnCard> {
+    pub fn card(&self, name: Option<&str>) -> Result<api::OwnCard> {
         if name.is_some_and(|name| name.is_empty() || name.len() > NAME_BYTES) {
             return Err(Error::new(Kind::Usage, format!("the name on a card has 1 to {NAME_BYTES} bytes")));
         }
@@ -137,9 +136,7 @@ impl Mail<'_> {
     }
 
     /// The card for strangers, if this root has one.
-    pub(crate) fn public_card(&self) -> Result<String> {
-        Keys::load(self.node.root())?
-            .map(|keys| keys.card)
-            .ok_or_else(|| Error::new(Kind::NotFound, "there is no card here"))
+    pub fn public_card(&self) -> Result<String> {
+        Keys::load(&self.root)?.map(|keys| keys.card).ok_or_else(|| Error::new(Kind::NotFound, "there is no card here"))
     }
 }

@@ -19,31 +19,67 @@ mod calls;
 mod contacts;
 mod conversation;
 mod courier;
-pub(crate) mod format;
+pub mod format;
 mod host;
 mod identity;
 mod outbox;
 mod parts;
-mod public_routes;
 mod receive;
 mod roles;
-mod routes;
 mod send;
 mod store;
+mod witnessing;
 
-pub(crate) use contacts::PASSPHRASE;
-pub(super) use courier::carry_mail;
-pub(crate) use public_routes::{is_public, serve_public};
-pub(super) use routes::routes;
+pub use contacts::PASSPHRASE;
+pub use courier::carry_mail;
 
-use crate::node::Node;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use tokio::sync::{Notify, watch};
+use wizefs_admin::lifecycle::Lifecycle;
+use wizefs_admin::retention::Retention;
+use wizefs_admin::services::Admin;
+use wizefs_api::error::Error;
+use wizefs_audit::evidence::Evidence;
+use wizefs_audit::services::Audit;
+use wizefs_audit::witnesses::Witnesses;
+use wizefs_datadir::root::Root;
+use wizefs_ledger::Ledger;
+use wizefs_replication::agreement::Agreement;
+use wizefs_replication::peers::Peers;
+use wizefs_runner::Runner;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::live_config::LiveConfig;
+use wizefs_storage::log::Log;
+use wizefs_storage::repositories::Repositories;
+use wizefs_storage::run_mode::RunMode;
+use wizefs_storage::services::Storage;
+use wizefs_storage::wallets::Wallets;
 
-/// What the node keeps in memory about mail. The locks are taken in this order, and before all others of the node.
-#[derive(Default)]
-pub(super) struct State {
+/// The contacts, conversations and boxes of this data directory.
+pub struct Mail {
+    root: Root,
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    run_mode: RunMode,
+    live_config: Arc<LiveConfig>,
+    agreement: Arc<Agreement>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    repositories: Arc<Repositories>,
+    buckets: Arc<OpenBuckets>,
+    files: Arc<Files>,
+    log: Arc<Log>,
+    wallets: Arc<Wallets>,
+    retention: Arc<Retention>,
+    lifecycle: Arc<Lifecycle>,
+    witnesses: Arc<Witnesses>,
+    evidence: Arc<Evidence>,
     /// One message is sealed at a time, so that the outbox has them in order.
     sealing: Mutex<()>,
     /// The same for the steps of calls, which must not wait for a large file.
@@ -57,7 +93,7 @@ pub(super) struct State {
     creating: Mutex<()>,
     errands: Mutex<BTreeMap<courier::Errand, courier::Attempts>>,
     /// Why the errands are unknown, or old letters stay in their boxes.
-    planning_error: Mutex<Option<crate::error::Error>>,
+    planning_error: Mutex<Option<Error>>,
     /// When strangers were removed, by address. What they wrote before that is deleted from the box too.
     dismissed: Mutex<BTreeMap<String, jiff::Timestamp>>,
     /// Changes when a contact is added or removed.
@@ -66,20 +102,43 @@ pub(super) struct State {
     work: Notify,
 }
 
-/// The mail of a node.
-pub(crate) struct Mail<'a> {
-    node: &'a Node,
-    state: &'a State,
-}
-
-impl<'a> Mail<'a> {
-    pub(crate) fn of(node: &'a Node) -> Mail<'a> {
-        Mail { node, state: &node.features().mail }
+impl Mail {
+    pub fn new(storage: &Storage, peers: &Peers, folders: &Folders, admin: &Admin, audit: &Audit) -> Arc<Mail> {
+        Arc::new(Mail {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            run_mode: storage.run_mode,
+            live_config: Arc::clone(&storage.live_config),
+            agreement: Arc::clone(&peers.agreement),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            repositories: Arc::clone(&storage.repositories),
+            buckets: Arc::clone(&storage.buckets),
+            files: Arc::clone(&folders.files),
+            log: Arc::clone(&folders.log),
+            wallets: Arc::clone(&folders.wallets),
+            retention: Arc::clone(&admin.retention),
+            lifecycle: Arc::clone(&admin.lifecycle),
+            witnesses: Arc::clone(&audit.witnesses),
+            evidence: Arc::clone(&audit.evidence),
+            sealing: Mutex::default(),
+            calling: Mutex::default(),
+            turn: Mutex::default(),
+            identity: Mutex::default(),
+            host: host::Host::default(),
+            creating: Mutex::default(),
+            errands: Mutex::default(),
+            planning_error: Mutex::default(),
+            dismissed: Mutex::default(),
+            contacts_changed: watch::Sender::default(),
+            work: Notify::default(),
+        })
     }
 
     /// Report a change in a conversation to watchers and to the courier.
     fn mail_changed(&self, who: &str, id: Option<&str>) {
-        self.node.report_message(who, id);
-        self.state.work.notify_one();
+        self.chain.report_message(who, id);
+        self.work.notify_one();
     }
 }

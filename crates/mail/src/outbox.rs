@@ -1,20 +1,20 @@
 //! `.outbox`: sealed letters that wait until the box of their recipient takes them. Those for one person leave in order, but
 //! the steps of calls do not wait for the others.
 
-use super::Mail;
-use super::contacts::Person;
-use super::conversation::{FAILED, Filed, POSTED};
-use super::courier::Errand;
-use super::identity::Me;
-use super::store::{Store, time_name};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::box_client::BoxClient;
-use crate::features::mail::format::box_protocol::id_of;
-use crate::features::mail::format::card::Card;
-use crate::features::mail::format::letter::{self, Note, NoteKind};
-use crate::features::mail::format::signed::Signed;
-use crate::features::mail::format::{json_line, now, sealing};
+use crate::Mail;
+use crate::box_client::BoxClient;
+use crate::contacts::Person;
+use crate::conversation::{FAILED, Filed, POSTED};
+use crate::courier::Errand;
+use crate::format::box_protocol::id_of;
+use crate::format::card::Card;
+use crate::format::letter::{self, Note, NoteKind};
+use crate::format::signed::Signed;
+use crate::format::{json_line, now, sealing};
+use crate::identity::Me;
+use crate::store::{Store, time_name};
 use std::io::Read;
+use wizefs_api::error::{Error, Kind, Result};
 
 const OUTBOX: &str = ".outbox";
 /// The kind in the name of a message that is a step of a call.
@@ -57,7 +57,7 @@ impl Store<'_> {
     fn dequeue(&self, queued: &Queued, filed: Option<&Filed<'_>>, ending: &str, text: &str) -> Result<()> {
         if let Some(filed) = filed {
             self.write(&filed.path(ending), &format!("{text}\n"))?;
-            self.mail().mail_changed(&queued.who, Some(&queued.id));
+            self.mail.mail_changed(&queued.who, Some(&queued.id));
         }
         self.remove(&queued.path)
     }
@@ -93,7 +93,7 @@ impl Me<'_> {
         let mut content = letter::compose(note, &self.card, files);
         self.store.put_pending(&path, &mut sealing::seal(&sealing::recipient(recipient)?, &mut content)?)?;
         self.store.commit()?;
-        self.store.mail().state.work.notify_one();
+        self.store.mail.work.notify_one();
         Ok(())
     }
 
@@ -112,8 +112,7 @@ impl Me<'_> {
         let mut filed = store.carried(person, queued);
         if queued.kind == NoteKind::Message && matches!(filed, Ok(None)) {
             // Its note is being written, or the node was killed before that.
-            let state = store.mail().state;
-            drop(if queued.is_call { &state.calling } else { &state.sealing }.lock());
+            drop(if queued.is_call { &store.mail.calling } else { &store.mail.sealing }.lock());
             filed = store.carried(person, queued);
         }
         let filed = match filed {
@@ -146,13 +145,13 @@ impl Me<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     /// Post everything that waits for one contact and belongs to this errand.
     pub(super) fn deliver(&self, who: &str, errand: &Errand) -> Result<()> {
         let (me, (_, person)) = (self.me()?, self.known_person(who)?);
         let address =
             person.box_address().ok_or_else(|| Error::new(Kind::NotFound, format!("{who} has no box now")))?;
-        let client = BoxClient::new(address, self.node.stopping())?;
+        let client = BoxClient::new(address, self.runner.stopping())?;
         let waiting: Vec<Queued> = me.store.queued()?.into_iter().filter(|queued| queued.errand() == *errand).collect();
         // Taking back comes first, because it must not wait behind a letter for which the box has no room.
         for ended in waiting.iter().filter(|queued| queued.kind == NoteKind::Ended) {

@@ -1,13 +1,13 @@
 //! Letters that reach a box in several requests, because a web server in front of it limits their size.
 
-use super::Mail;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::box_protocol::{PART_BYTES, Posting, Postmark};
-use crate::spool::{Spool, expect_room};
+use crate::Mail;
+use crate::format::box_protocol::{PART_BYTES, Posting, Postmark};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::io::Read;
 use std::time::{Duration, Instant};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::spool::{Spool, expect_room};
 
 /// How long the next part may take.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -15,7 +15,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const MAX_WAITING: usize = 64;
 
 /// The id of a box, and that of a letter.
-type Key = (String, String);
+pub(crate) type Key = (String, String);
 
 /// The first parts of a letter, in a file without a name.
 struct Begun {
@@ -49,21 +49,21 @@ fn out_of_turn() -> Error {
     Error::new(Kind::Unauthorised, "this part does not continue a letter")
 }
 
-impl Mail<'_> {
+impl Mail {
     /// Check that a request may post. A letter needs a new stamp, and its later parts the same one. This does not wait for the disk.
-    pub(crate) fn admit_posting(&self, id: &str, posting: &Posting) -> Result<()> {
+    pub fn admit_posting(&self, id: &str, posting: &Posting) -> Result<()> {
         if posting.at.is_none_or(|at| at == 0) {
             return self.cancel_stamp(id, posting);
         }
-        let waiting = self.state.host.partial.0.lock();
+        let waiting = self.host.partial.0.lock();
         let begun = waiting.get(&(id.to_owned(), posting.letter.clone()));
         begun.filter(|begun| Partial::is_continued(begun, posting)).map(drop).ok_or_else(out_of_turn)
     }
 
     /// Store a letter that was admitted, or a part of it. Returns `None` while parts are missing.
-    pub(crate) fn box_take(&self, id: &str, posting: &Posting, body: &mut dyn Read) -> Result<Option<Postmark>> {
+    pub fn box_take(&self, id: &str, posting: &Posting, body: &mut dyn Read) -> Result<Option<Postmark>> {
         let Some(at) = posting.at else { return self.box_post(id, posting, body).map(Some) };
-        let (room, waiting) = (self.reserve(id, posting)?, &self.state.host.partial.0);
+        let (room, waiting) = (self.reserve(id, posting)?, &self.host.partial.0);
         let (key, mut part) = ((id.to_owned(), posting.letter.clone()), Vec::new());
         let count = body.take(PART_BYTES + 1).read_to_end(&mut part).ok();
         if count.map(|count| count as u64) != Some(PART_BYTES.min(posting.size.saturating_sub(at))) {
@@ -76,9 +76,9 @@ impl Mail<'_> {
             None if waiting.lock().len() >= MAX_WAITING => {
                 return Err(Error::new(Kind::Overloaded, "too many letters at once"));
             }
-            None => Spool::new(self.node.root().path())?,
+            None => Spool::new(self.root.path())?,
         };
-        expect_room(self.node.root().path(), part.len() as u64)?;
+        expect_room(self.root.path(), part.len() as u64)?;
         spool.write(&part)?;
         if spool.length() < posting.size {
             waiting

@@ -1,16 +1,16 @@
 //! Opens letters, stores them in conversations, and removes shared files when their time is over.
 
-use super::Mail;
-use super::contacts::{Person, REQUESTS, Reach};
-use super::conversation::{Filed, files_of};
-use super::identity::Me;
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::card::Card;
-use crate::features::mail::format::letter::{Letter, Note, NoteKind};
-use crate::features::mail::format::signed::Signed;
-use crate::features::mail::format::{invalid, is_hex, now};
+use crate::Mail;
+use crate::contacts::{Person, REQUESTS, Reach};
+use crate::conversation::{Filed, files_of};
+use crate::format::card::Card;
+use crate::format::letter::{Letter, Note, NoteKind};
+use crate::format::signed::Signed;
+use crate::format::{invalid, is_hex, now};
+use crate::identity::Me;
 use std::io::Read;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// The folder with an empty file `END_ID` for each received share that will end.
 const DUE: &str = ".due";
@@ -43,14 +43,14 @@ impl Me<'_> {
         by_hand: bool,
         is_wanted: &dyn Fn(&Note) -> bool,
     ) -> Result<Option<api::Message>, Refusal> {
-        let (store, node) = (&self.store, self.store.node);
+        let store = &self.store;
         let mut letter =
             Letter::open(sealed, &self.keys.identities(now()), &self.card.address).map_err(Refusal::Invalid)?;
         let note = letter.note.clone();
         if !is_wanted(&note) {
             return Err(Refusal::Postponed);
         }
-        let mut turn = Mail::of(node).state.turn.lock();
+        let mut turn = self.store.mail.turn.lock();
         let person = match self.sender(&letter.card)? {
             Some(person) => person,
             None if !by_hand && self.is_dismissed(&note) => return Ok(None),
@@ -68,12 +68,12 @@ impl Me<'_> {
             self.file(&person, &note)?;
             // A call does not wait for its receipt.
             if is_new && note.call().is_some() {
-                node.report_message(&person.name, Some(&note.id));
+                self.store.mail.chain.report_message(&person.name, Some(&note.id));
             }
         }
         let Some(filed) = store.find(&person, &note.id)? else { return Ok(None) };
         self.apply(&filed, &note)?;
-        Mail::of(node).mail_changed(&person.name, Some(&note.id));
+        self.store.mail.mail_changed(&person.name, Some(&note.id));
         Ok(Some(store.message(&filed)?))
     }
 
@@ -91,13 +91,13 @@ impl Me<'_> {
         if person.card().is_some_and(|known| card.replaces(known)) {
             person.reach = Reach::Card(Box::new(card.clone()));
             self.store.save_person(&person)?;
-            self.store.mail().mail_changed(&person.name, None);
+            self.store.mail.mail_changed(&person.name, None);
         }
         Ok(Some(person))
     }
 
     fn is_dismissed(&self, note: &Note) -> bool {
-        let dismissed = self.store.mail().state.dismissed.lock().get(&note.from).copied();
+        let dismissed = self.store.mail.dismissed.lock().get(&note.from).copied();
         dismissed.is_some_and(|time| note.time.parse::<jiff::Timestamp>().is_ok_and(|written| written <= time))
     }
 
@@ -107,7 +107,7 @@ impl Me<'_> {
         }
         let person = Person::stranger(card);
         self.store.save_person(&person)?;
-        self.store.mail().mail_changed(&person.name, None);
+        self.store.mail.mail_changed(&person.name, None);
         Ok(person)
     }
 
@@ -211,15 +211,15 @@ impl Me<'_> {
 
     /// End the share with this id in whichever folder it is, because its sender may have been accepted or removed since.
     fn expire(&self, id: &str) -> Result<()> {
-        let (store, node) = (&self.store, self.store.node);
-        let _turn = Mail::of(node).state.turn.lock();
+        let store = &self.store;
+        let _turn = self.store.mail.turn.lock();
         let people = store.people()?;
         for person in &people {
             match store.find(person, id) {
                 Ok(Some(filed)) if !filed.note.is_over() => {}
                 Ok(Some(filed)) if filed.is_theirs() => {
                     self.acknowledge(&filed)?;
-                    Mail::of(node).mail_changed(&person.name, Some(id));
+                    self.store.mail.mail_changed(&person.name, Some(id));
                 }
                 _ => store.remove(&files_of(person, id))?,
             }
@@ -230,12 +230,12 @@ impl Me<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     /// Store a letter that came by hand.
     ///
     /// # Errors
     /// [`Kind::Unauthorised`] if it is sealed for somebody else; [`Kind::Damaged`] if it is forged or changed.
-    pub(crate) fn open_letter(&self, sealed: &mut dyn Read) -> Result<api::Messages> {
+    pub fn open_letter(&self, sealed: &mut dyn Read) -> Result<api::Messages> {
         match self.me()?.receive(sealed, true, &|_| true) {
             Ok(message) => Ok(api::Messages::of(message.into_iter().collect())),
             Err(Refusal::Invalid(error) | Refusal::Failed(error)) => Err(error),

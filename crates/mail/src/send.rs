@@ -1,19 +1,20 @@
 //! Writes messages, and ends shares.
 
-use super::Mail;
-use super::attachments::Attachment;
-use super::contacts::{PASSPHRASE, Person, Reach};
-use super::conversation::{Filed, SEALED, no_message};
-use super::courier::Errand;
-use super::identity::Me;
-use crate::api::{self, NewMessage, PackageFile};
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::content::Source;
-use crate::features::mail::format::letter::{self, Joined, NOTE_BYTES, Note, NoteKind};
-use crate::features::mail::format::signed::{Document, Signed};
-use crate::features::mail::format::zipped::Zipped;
-use crate::features::mail::format::{now, sealing};
+use crate::Mail;
+use crate::attachments::Attachment;
+use crate::contacts::{PASSPHRASE, Person, Reach};
+use crate::conversation::{Filed, SEALED, no_message};
+use crate::courier::Errand;
+use crate::format::content::Source;
+use crate::format::letter::{self, Joined, NOTE_BYTES, Note, NoteKind};
+use crate::format::signed::Document;
+use crate::format::signed::Signed;
+use crate::format::zipped::Zipped;
+use crate::format::{now, sealing};
+use crate::identity::Me;
 use std::io::Read;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, NewMessage, PackageFile};
 
 fn usage(text: impl Into<String>) -> Error {
     Error::new(Kind::Usage, text).without_hint()
@@ -84,13 +85,13 @@ impl Me<'_> {
             (Reach::Age(recipient), None) => by_hand_to(sealing::recipient(recipient)?, &mut Joined(contents.into()))?,
         }
         self.store.write(&filed.path_of(NoteKind::Message), &self.to_keep(&filed.note, sources)?.lines)?;
-        self.store.mail().mail_changed(&person.name, Some(&filed.note.id));
+        self.store.mail.mail_changed(&person.name, Some(&filed.note.id));
         self.store.message(&filed)
     }
 
     /// The note as it is stored here. Messages that are not encrypted get no name or hash from a bucket that is.
     fn to_keep(&self, sent: &Signed<Note>, sources: Vec<Option<Source>>) -> Result<Signed<Note>> {
-        if sources.iter().all(Option::is_none) || self.store.node.bucket(&self.store.bucket)?.keys().is_some() {
+        if sources.iter().all(Option::is_none) || self.store.mail.buckets.bucket(&self.store.bucket)?.keys().is_some() {
             return Ok(sent.clone());
         }
         let files = sent.files.iter().zip(sources).zip(1..);
@@ -110,13 +111,13 @@ impl Me<'_> {
     }
 }
 
-impl Mail<'_> {
+impl Mail {
     /// Write a message to a contact, an age recipient, or `passphrase`. An age recipient gets one message for each file, because
     /// age opens one file at a time. A passphrase takes a second for each, so it gets them in one archive.
     ///
     /// # Errors
-    /// [`Kind::NotFound`] for the contact; [`Kind::Usage`]; [`Kind::TooLarge`]; as [`Node::get`] for the files.
-    pub(crate) fn send_message(&self, who: &str, new: &NewMessage) -> Result<api::Messages> {
+    /// [`Kind::NotFound`] for the contact; [`Kind::Usage`]; [`Kind::TooLarge`]; as `Files::get` for the files.
+    pub fn send_message(&self, who: &str, new: &NewMessage) -> Result<api::Messages> {
         let (_, person) = self.known_person(who)?;
         check(&person, new)?;
         let mut problems = Vec::new();
@@ -125,7 +126,7 @@ impl Mail<'_> {
             true => vec![attachments],
             false => attachments.into_iter().map(|one| vec![one]).collect(),
         };
-        let _one_at_a_time = self.state.sealing.lock();
+        let _one_at_a_time = self.sealing.lock();
         let me = self.me()?;
         let messages = letters.into_iter().map(|files| me.write(&person, new, files)).collect::<Result<_>>()?;
         self.hurry(&Errand::Deliver(person.name));
@@ -136,8 +137,8 @@ impl Mail<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`]; [`Kind::Refused`] for a message of somebody else.
-    pub(crate) fn end_share(&self, who: &str, id: &str) -> Result<api::Messages> {
-        let _turn = self.state.turn.lock();
+    pub fn end_share(&self, who: &str, id: &str) -> Result<api::Messages> {
+        let _turn = self.turn.lock();
         let (store, person) = self.known_person(who)?;
         let filed = store.find(&person, id)?.ok_or_else(|| no_message(id))?;
         if filed.note.to != person.address() {

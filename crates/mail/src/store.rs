@@ -1,22 +1,24 @@
 //! The files of `messages` and `boxes` by their paths as text. Everything that is read is compared with the ledger.
 
-use super::Mail;
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::letter::NOTE_BYTES;
-use crate::name::{BucketName, bucket_path};
-use crate::node::access::Caller;
-use crate::node::{Conditions, Node, PutOptions};
+use crate::Mail;
+use crate::format::letter::NOTE_BYTES;
 use std::io::Read;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
 use wizefs_fs::listing::Part;
 use wizefs_fs::{FoundKind, Verified};
+use wizefs_storage::access::Caller;
+use wizefs_storage::chain::consensus::SHORT_PATIENCE;
+use wizefs_storage::files::PutOptions;
+use wizefs_storage::files::conditions::Conditions;
 
 /// Only the owner reads mail.
 const MODE: Option<u32> = Some(0o600);
 
 /// A bucket.
 pub(super) struct Store<'a> {
-    pub(super) node: &'a Node,
+    pub(super) mail: &'a Mail,
     pub(super) bucket: BucketName,
 }
 
@@ -41,10 +43,6 @@ pub(super) fn time_name(time: jiff::Timestamp) -> String {
 }
 
 impl<'a> Store<'a> {
-    pub(super) fn mail(&self) -> Mail<'a> {
-        Mail::of(self.node)
-    }
-
     /// The entries of a folder whose names contain `part`, sorted. A missing folder has none.
     pub(super) fn list(&self, folder: &str, part: &str) -> Result<Vec<Item>> {
         self.list_if(folder, &|name| name.contains(part))
@@ -53,7 +51,7 @@ impl<'a> Store<'a> {
     /// The same for the entries whose names are wanted.
     pub(super) fn list_if(&self, folder: &str, is_wanted: &dyn Fn(&str) -> bool) -> Result<Vec<Item>> {
         let wanted = Part { wants: &|name| name.to_str().is_some_and(is_wanted), ..Part::ALL };
-        let listed = self.node.bucket(&self.bucket)?.fs()?.list_part(&bucket_path(folder.as_bytes())?, &wanted);
+        let listed = self.mail.buckets.bucket(&self.bucket)?.fs()?.list_part(&bucket_path(folder.as_bytes())?, &wanted);
         let (found, _) = if_there(listed.map_err(Error::from))?.unwrap_or_default();
         let items = found.iter().filter_map(|found| {
             let name = found.path.split_last()?.1.to_str()?.to_owned();
@@ -65,7 +63,7 @@ impl<'a> Store<'a> {
     }
 
     fn kind(&self, path: &str) -> Result<Option<FoundKind>> {
-        self.node.kind_at(&self.bucket, &bucket_path(path.as_bytes())?)
+        self.mail.files.kind_at(&self.bucket, &bucket_path(path.as_bytes())?)
     }
 
     pub(super) fn has(&self, path: &str) -> Result<bool> {
@@ -74,8 +72,8 @@ impl<'a> Store<'a> {
 
     pub(super) fn open(&self, path: &str) -> Result<Option<Verified>> {
         let path = bucket_path(path.as_bytes())?;
-        let recorded = self.node.recorded(&self.bucket, &path);
-        let opened = recorded.and_then(|recorded| self.node.open_recorded(&self.bucket, &path, recorded, false));
+        let recorded = self.mail.files.recorded(&self.bucket, &path);
+        let opened = recorded.and_then(|recorded| self.mail.files.open_recorded(&self.bucket, &path, recorded, false));
         if_there(opened.map(|(_, content)| content))
     }
 
@@ -97,12 +95,12 @@ impl<'a> Store<'a> {
     pub(super) fn put_pending(&self, path: &str, content: &mut dyn Read) -> Result<()> {
         let path = bucket_path(path.as_bytes())?;
         let options = PutOptions { mode: MODE, mtime_ns: None, stays_pending: true };
-        self.node.put(Caller::node(), &Conditions::default(), &self.bucket, &path, options, content).map(drop)
+        self.mail.files.put(Caller::node(), &Conditions::default(), &self.bucket, &path, options, content).map(drop)
     }
 
     /// Make the changes durable. Mail does not wait long for the other machines of a chain.
     pub(super) fn commit(&self) -> Result<()> {
-        self.node.seal_or_keep_within(crate::node::cluster::SHORT_PATIENCE)
+        self.mail.chain.seal_or_keep_within(SHORT_PATIENCE)
     }
 
     /// Remove a file, or a folder with everything in it, if it is there. The change stays pending.
@@ -110,7 +108,7 @@ impl<'a> Store<'a> {
         if self.kind(path)? == Some(FoundKind::Directory) {
             self.list(path, "")?.iter().try_for_each(|item| self.remove(&format!("{path}/{}", item.name)))?;
         }
-        if_there(self.node.remove_pending(
+        if_there(self.mail.files.remove_pending(
             Caller::node(),
             &Conditions::default(),
             &self.bucket,
@@ -120,7 +118,12 @@ impl<'a> Store<'a> {
     }
 
     pub(super) fn rename(&self, from: &str, to: &str) -> Result<()> {
-        self.node.rename(Caller::node(), &self.bucket, &bucket_path(from.as_bytes())?, &bucket_path(to.as_bytes())?)
+        self.mail.files.rename(
+            Caller::node(),
+            &self.bucket,
+            &bucket_path(from.as_bytes())?,
+            &bucket_path(to.as_bytes())?,
+        )
     }
 
     /// A path as clients get it.

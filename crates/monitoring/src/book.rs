@@ -3,14 +3,14 @@
 #[cfg(test)]
 mod tests;
 
-use crate::api::{self, Acknowledgement, ProblemList};
-use crate::clock::{MINUTE, WEEK, age, timestamp};
-use crate::error::{Error, Kind, Result};
-use crate::name::{escape, pasted};
-use crate::problem::{Code, Problem};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::time::Duration;
+use wizefs_api::clock::{MINUTE, WEEK, age, timestamp};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{escape, pasted};
+use wizefs_api::problem::{Code, Problem};
+use wizefs_api::{self as api, Acknowledgement, ProblemList};
 
 /// A beginning or an end is announced when it has lasted this long.
 const SETTLE: Duration = Duration::from_secs(10);

@@ -1,18 +1,19 @@
 //! Tells the owner that the node cannot start. The book limits that to one message a week, and the next node announces the end.
 
-use super::BOOK_FILE;
-use super::book::Book;
-use super::notify::Hook;
-use super::settings::{Settings, is_own, spare_command};
-use crate::api::now_us;
-use crate::error::{Error, Result};
-use crate::problem::Problem;
-use crate::root::{Root, format};
-use crate::state_file;
+use crate::BOOK_FILE;
+use crate::book::Book;
+use crate::notify::Hook;
+use crate::settings::{Settings, is_own, spare_command};
 use std::fs::File;
 use std::path::PathBuf;
+use wizefs_api::clock::DAY;
+use wizefs_api::error::{Error, Result};
+use wizefs_api::now_us;
+use wizefs_api::problem::Problem;
+use wizefs_datadir::root::{Root, format};
+use wizefs_datadir::state_file;
 
-pub(crate) fn announce(root: &Root, cause: &Error) {
+pub fn announce(root: &Root, cause: &Error) {
     if let Err(error) = try_to_announce(root, cause) {
         // The caller fails with the cause, and the next start retries.
         tracing::warn!(%error, "nobody is notified that the node cannot start");
@@ -49,7 +50,7 @@ fn try_to_announce(root: &Root, cause: &Error) -> Result<()> {
 
 /// If the book must not or cannot be written, a marker elsewhere keeps a supervisor from causing a message with each retry. Returns it if it is new.
 fn claim_today(root: &Root) -> Option<PathBuf> {
-    let day = now_us() / crate::clock::DAY.as_micros() as u64;
+    let day = now_us() / DAY.as_micros() as u64;
     let root = blake3::hash(root.path().as_os_str().as_encoded_bytes());
     let name = format!("wizefs-failed-start-{root}-{day}");
     let markers = [std::env::temp_dir().join(&name), PathBuf::from("/dev/shm").join(&name)];

@@ -1,24 +1,22 @@
 //! Fetches the owner's address while all is well. A service that misses these requests knows that something is wrong, even if the
 //! machine is dead.
 
-use super::Health;
-use crate::clock::{MINUTE, SECOND, age};
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::runner::{ONLY, Pace, Worker, only_if, postponed};
-use crate::web::{WebClient, web_url};
+use crate::Health;
 use std::time::Duration;
+use wizefs_api::clock::{MINUTE, SECOND, age};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_runner::{ONLY, Pace, Worker, only_if, postponed};
+use wizefs_web::{WebClient, web_url};
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 
-pub(in crate::features) static HEARTBEAT: Worker<Node> = Worker {
+pub static HEARTBEAT: Worker<Health> = Worker {
     name: "heartbeat",
     pace: Pace::every(SECOND),
     backoff: |_| 10 * SECOND..=5 * MINUTE,
-    due: |node, now_us| Health::of(node).is_heartbeat_due(now_us).map(only_if),
-    run: |node, _| Health::of(node).beat_if_well(),
+    due: |health, now_us| health.is_heartbeat_due(now_us).map(only_if),
+    run: |health, _| health.beat_if_well(),
     problem: |_, error| {
         let test = Action::TestAlerts { heartbeat: true };
         let remedy = format!("check the address and the network, and try it: {test}");
@@ -28,16 +26,16 @@ pub(in crate::features) static HEARTBEAT: Worker<Node> = Worker {
     finish: None,
 };
 
-impl Health<'_> {
+impl Health {
     fn is_heartbeat_due(&self, now_us: u64) -> Result<bool> {
         let settings = self.settings()?;
-        let last_us = self.node.runner().last_success(&HEARTBEAT, ONLY).unwrap_or(0);
+        let last_us = self.runner.last_success(HEARTBEAT.name, ONLY).unwrap_or(0);
         Ok(settings.heartbeat.is_some() && age(now_us, last_us) >= settings.heartbeat_every * SECOND)
     }
 
     fn beat_if_well(&self) -> Result<()> {
         // The book is cheap to read. But only a new inspection shows that the node itself does not hang.
-        let is_well = || self.state.kept.lock().book.is_well();
+        let is_well = || self.kept.lock().book.is_well();
         if !is_well() {
             return Err(postponed());
         }
@@ -45,9 +43,9 @@ impl Health<'_> {
         if is_well() { self.beat() } else { Err(postponed()) }
     }
 
-    pub(super) fn test_heartbeat(&self) -> Result<()> {
+    pub fn test_heartbeat(&self) -> Result<()> {
         self.beat()?;
-        self.node.runner().report(&HEARTBEAT, ONLY, Ok(()));
+        self.runner.report(HEARTBEAT.name, ONLY, Ok(()));
         Ok(())
     }
 
@@ -58,7 +56,7 @@ impl Health<'_> {
         };
         let failed = |why: &str| Error::new(Kind::Failed, format!("{} {why}", url.authority()));
         let web = WebClient::proxied(&url, TIMEOUT)?;
-        let mut stopping = self.node.stopping();
+        let mut stopping = self.runner.stopping();
 
         let status = web.block_on(async {
             tokio::select! {

@@ -2,26 +2,26 @@
 //!
 //! docs/MONITORING.md lists the names.
 
-use crate::api::{MountState, OffsiteStatus, Status, VersionsState, Witness};
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::counters::{Counters, Request, Verified};
-use crate::problem::{Code, Problem};
-use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet, text};
+use crate::Health;
+use prometheus_client::encoding::text;
+use prometheus_client::encoding::{EncodeMetric, MetricEncoder, NoLabelSet};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 use std::fmt;
 use std::time::SystemTime;
+use wizefs_admin::counters::{Counters, Request, Verified};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::problem::{Code, Problem};
+use wizefs_api::{self as api, MountState, OffsiteStatus, Status, VersionsState, Witness};
 use wizefs_fs::meter::{self, BOUNDS_US, Reading};
 
 /// The media type of [`text()`].
-pub(crate) const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+pub const MEDIA_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// All metrics in the text format of OpenMetrics, from a status that has the features and the problems.
-pub(crate) fn text(node: &Node, status: Status) -> Result<String> {
+pub fn text(health: &Health, status: Status) -> Result<String> {
     let mut registry = Registry::default();
     let version = Info::new([("version", status.node.version.clone())]);
     registry.register("wizefs_build", "The program", version);
@@ -35,10 +35,10 @@ pub(crate) fn text(node: &Node, status: Status) -> Result<String> {
     witnesses(&mut registry, &status.witnesses, listed);
     offsite(&mut registry, status.offsite.as_ref(), listed);
     mounts(&mut registry);
-    let received = Values::counter([(vec![], Cluster::of(node).links().received())]);
+    let received = Values::counter([(vec![], health.agreement.links().received())]);
     registry.register("wizefs_copy_received_bytes", "Bytes of files that other machines have sent", received);
-    requests(&mut registry, node.counters());
-    verified(&mut registry, *node.counters().verified.lock());
+    requests(&mut registry, &health.counters);
+    verified(&mut registry, *health.counters.verified.lock());
     process(&mut registry, &status);
     let mut text = String::new();
     text::encode(&mut text, &registry)
@@ -75,7 +75,7 @@ fn ledger(registry: &mut Registry, status: &Status) {
 }
 
 fn buckets(registry: &mut Registry, status: &Status) {
-    let each = |value: &dyn Fn(&crate::api::BucketStatus) -> u64| {
+    let each = |value: &dyn Fn(&api::BucketStatus) -> u64| {
         let labelled = status.buckets.iter().map(|b| (vec![("bucket", b.origin.to_string())], value(b)));
         Values::gauge(labelled)
     };
@@ -233,7 +233,7 @@ impl EncodeMetric for Times {
 }
 
 /// The memory of this process in bytes.
-pub(crate) fn resident_memory() -> u64 {
+pub fn resident_memory() -> u64 {
     let pages = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages: u64 = pages.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or_default();
     pages * rustix::param::page_size() as u64

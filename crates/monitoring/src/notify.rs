@@ -1,14 +1,7 @@
 //! Runs the owner's command for each message. The message is in its input and its environment, and never in its text.
 
-use super::Health;
-use super::book::Event;
-use crate::clock::{MINUTE, SECOND, age, timestamp};
-use crate::error::{Error, Kind, Result};
-use crate::name::escape;
-use crate::node::Node;
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::runner::{ONLY, Pace, Worker, only_if, postponed};
+use crate::Health;
+use crate::book::Event;
 use rustix::fs::{MemfdFlags, SealFlags, fcntl_add_seals, memfd_create};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::fs::File;
@@ -18,6 +11,11 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
+use wizefs_api::clock::{MINUTE, SECOND, age, timestamp};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::escape;
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_runner::{ONLY, Pace, Worker, only_if, postponed};
 
 const TIMEOUT: Duration = MINUTE;
 /// How long a command may continue when the node stops. The next node repeats a message that was cut off.
@@ -27,15 +25,12 @@ const MAX_ERRORS: u64 = 16 << 20;
 /// Longer texts are cut, because the environment has a limit.
 const MAX_CHARS: usize = 4000;
 
-pub(in crate::features) static NOTIFIER: Worker<Node> = Worker {
+pub static NOTIFIER: Worker<Health> = Worker {
     name: "notify",
     pace: Pace::every(SECOND),
     backoff: |_| 10 * SECOND..=15 * MINUTE,
-    due: |node, _| {
-        let health = Health::of(node);
-        Ok(only_if(!health.due_events().is_empty() && health.command()?.is_some()))
-    },
-    run: |node, _| Health::of(node).deliver_due(),
+    due: |health, _| Ok(only_if(!health.due_events().is_empty() && health.command()?.is_some())),
+    run: |health, _| health.deliver_due(),
     problem: |_, error| {
         let test = Action::TestAlerts { heartbeat: false };
         let remedy = format!("repair the command, and try it: {test}");
@@ -72,15 +67,15 @@ fn memory_file(content: &str, size: u64) -> io::Result<File> {
     Ok(file)
 }
 
-impl Health<'_> {
+impl Health {
     fn due_events(&self) -> Vec<(Event, Problem)> {
-        let now_us = self.node.runner().now_us();
-        self.state.kept.lock().book.due_events(now_us, age(now_us, self.state.started_us))
+        let now_us = self.runner.now_us();
+        self.kept.lock().book.due_events(now_us, age(now_us, self.started_us))
     }
 
     fn deliver_due(&self) -> Result<()> {
         // Before the first inspection, the book is that of the last node.
-        if self.state.kept.lock().inspection == 0 {
+        if self.kept.lock().inspection == 0 {
             return Err(postponed());
         }
         let mut result = Ok(());
@@ -88,37 +83,34 @@ impl Health<'_> {
         // A message that the command refuses must not hold back the others.
         for (event, problem) in self.due_events() {
             let Some(command) = self.command()? else { return Ok(()) };
-            if self.node.is_stopping() {
+            if self.runner.is_stopping() {
                 return Err(postponed());
             }
 
             self.change_book(|kept| kept.book.note_attempt(&problem));
             match self.deliver(&command, event, &problem) {
-                Ok(()) => {
-                    self.change_book(|kept| kept.book.note_delivery(event, &problem, self.node.runner().now_us()))
-                }
+                Ok(()) => self.change_book(|kept| kept.book.note_delivery(event, &problem, self.runner.now_us())),
                 Err(error) => result = Err(error),
             }
         }
         result
     }
 
-    pub(super) fn test_notify(&self) -> Result<()> {
+    pub fn test_notify(&self) -> Result<()> {
         let Some(command) = self.settings()?.notify else {
             return Err(Error::new(Kind::Refused, "no command is set").hint("wizefs notify --help has examples"));
         };
 
         let sample = Problem::new(Code::NOTIFY_FAILED, "", "problems will be reported in this way", "nothing");
-        let since = timestamp(self.node.runner().now_us());
+        let since = timestamp(self.runner.now_us());
         self.deliver(&command, Event::Test, &Problem { code: "test".to_owned(), since, ..sample })?;
 
-        self.node.runner().report(&NOTIFIER, ONLY, Ok(()));
+        self.runner.report(NOTIFIER.name, ONLY, Ok(()));
         Ok(())
     }
 
     fn deliver(&self, command: &str, event: Event, problem: &Problem) -> Result<()> {
-        Hook { command, root: self.node.root().path(), is_stopping: &|| self.node.is_stopping() }
-            .deliver(event, problem)
+        Hook { command, root: self.root.path(), is_stopping: &|| self.runner.is_stopping() }.deliver(event, problem)
     }
 }
 

@@ -1,44 +1,11 @@
 //! Answers "are my files safe?" from the status and its problems.
 
-use crate::api::{
+use jiff::Timestamp;
+use wizefs_api::problem::{Action, Code, Problem, Severity};
+use wizefs_api::{
     BucketStatus, Buckets, MountState, NotRecording, NotRecordingReason, OffsiteStatus, Safety, SafetyAnswer,
     SafetyState, Status, V, Witness,
 };
-use crate::problem::{Action, Code, Problem, Severity};
-use crate::terminal::count;
-use jiff::Timestamp;
-
-impl SafetyAnswer {
-    fn new(state: SafetyState, code: &str, message: impl Into<String>) -> SafetyAnswer {
-        SafetyAnswer {
-            state,
-            code: code.to_owned(),
-            message: message.into(),
-            count: 0,
-            time: None,
-            actions: Vec::new(),
-        }
-    }
-
-    /// An answer about some buckets. `message` gets their number in words.
-    fn about(buckets: usize, state: SafetyState, code: &str, message: impl Fn(String) -> String) -> SafetyAnswer {
-        let buckets = buckets as u64;
-        SafetyAnswer { count: buckets, ..SafetyAnswer::new(state, code, message(count(buckets, "bucket"))) }
-    }
-
-    fn of_problem(problem: &Problem) -> SafetyAnswer {
-        let state = if problem.severity == Severity::Error { SafetyState::Bad } else { SafetyState::Warn };
-        SafetyAnswer::new(state, &problem.code, &problem.message)
-    }
-
-    fn at(self, time: Option<Timestamp>) -> SafetyAnswer {
-        SafetyAnswer { time: time.map(|time| time.to_string()), ..self }
-    }
-
-    fn offering(self, actions: impl IntoIterator<Item = Action>) -> SafetyAnswer {
-        SafetyAnswer { actions: Vec::from_iter(actions), ..self }
-    }
-}
 
 pub(super) fn judge(status: &Status, buckets: &Buckets, problems: &[Problem]) -> Safety {
     Safety {

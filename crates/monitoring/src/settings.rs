@@ -3,19 +3,18 @@
 //! Both may contain secrets, and others can read `node.conf`. The file is not in the offsite store, because a rescued copy that sends
 //! heartbeats would hide the death of the original.
 
-use super::{HEARTBEAT, Health, NOTIFIER};
-use crate::api::{self, Alerts, AlertsChange};
-use crate::clock::timestamp;
-use crate::error::{Error, Kind, Result};
-use crate::last_valid;
-use crate::name::pasted;
-use crate::root::Root;
-use crate::runner::ONLY;
-use crate::state_file;
-use crate::web::web_url;
+use crate::{HEARTBEAT, Health, NOTIFIER};
 use serde::{Deserialize, Serialize};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::clock::timestamp;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_api::{self as api, Alerts, AlertsChange};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::{last_valid, state_file};
+use wizefs_runner::ONLY;
+use wizefs_web::web_url;
 
 const MAX_COMMAND: usize = 4096;
 
@@ -50,11 +49,11 @@ impl Settings {
             return Err(error.hint(format!("read the file, and then run: chmod 600 {}", pasted(path))));
         }
 
-        let settings: Settings = state_file::load_with(path, crate::text_file::json).map_err(|error| {
+        let settings: Settings = state_file::load_with(path, wizefs_datadir::text_file::json).map_err(|error| {
             error.hint("repair the file; or remove it, and run wizefs notify and wizefs heartbeat again")
         })?;
         match settings.flaw() {
-            Some(flaw) => Err(crate::config::unreadable(path, &flaw)),
+            Some(flaw) => Err(wizefs_datadir::config::unreadable(path, &flaw)),
             None => Ok(settings),
         }
     }
@@ -97,14 +96,14 @@ pub(super) fn spare_command(root: &Root) -> Option<String> {
     Settings::load_from(&path).ok()?.notify
 }
 
-impl Health<'_> {
+impl Health {
     pub(super) fn settings(&self) -> Result<Settings> {
-        let mut last_command = self.state.last_command.lock();
-        let settings = Settings::load(self.node.root())?;
+        let mut last_command = self.last_command.lock();
+        let settings = Settings::load(&self.root)?;
 
         last_command.clone_from(&settings.notify);
         let spare = settings.notify.as_ref().map(|command| serde_json::json!({ "notify": command }).to_string());
-        last_valid::keep(&Settings::path(self.node.root()), spare.as_deref().map(str::as_bytes));
+        last_valid::keep(&Settings::path(&self.root), spare.as_deref().map(str::as_bytes));
         Ok(settings)
     }
 
@@ -113,8 +112,8 @@ impl Health<'_> {
         match self.settings() {
             Ok(settings) => Ok(settings.notify),
             Err(error) => {
-                let last = self.state.last_command.lock().clone();
-                last.or_else(|| spare_command(self.node.root())).map(Some).ok_or(error)
+                let last = self.last_command.lock().clone();
+                last.or_else(|| spare_command(&self.root)).map(Some).ok_or(error)
             }
         }
     }
@@ -127,18 +126,18 @@ impl Health<'_> {
             Err(_) => self.command().is_ok(),
         };
         if has_hook {
-            self.node.stay();
+            self.mounts.stay();
         }
     }
 
-    pub(super) fn alerts(&self) -> Result<Alerts> {
+    pub fn alerts(&self) -> Result<Alerts> {
         let Settings { notify, heartbeat, heartbeat_every } = self.settings()?;
-        let last_heartbeat = self.node.runner().last_success(&HEARTBEAT, ONLY).map(timestamp);
+        let last_heartbeat = self.runner.last_success(HEARTBEAT.name, ONLY).map(timestamp);
         Ok(Alerts { v: api::V, notify, heartbeat, heartbeat_every, last_heartbeat })
     }
 
-    pub(super) fn configure(&self, change: &AlertsChange) -> Result<Alerts> {
-        let _one_at_a_time = self.state.configuring.lock();
+    pub fn configure(&self, change: &AlertsChange) -> Result<Alerts> {
+        let _one_at_a_time = self.configuring.lock();
         let old = self.settings()?;
         let choose = |new: &Option<String>, old: &Option<String>| match new.as_deref().map(str::trim) {
             None => old.clone(),
@@ -154,15 +153,15 @@ impl Health<'_> {
         if let Some(flaw) = new.flaw() {
             return Err(Error::new(Kind::Usage, flaw).without_hint());
         }
-        state_file::save(&Settings::path(self.node.root()), &new)?;
+        state_file::save(&Settings::path(&self.root), &new)?;
         self.stay_for_hooks();
 
         if new.notify != old.notify {
             self.change_book(|kept| kept.book.forget_announcements());
-            self.node.runner().forget(&NOTIFIER, ONLY);
+            self.runner.forget(NOTIFIER.name, ONLY);
         }
         if change.heartbeat.is_some() {
-            self.node.runner().forget(&HEARTBEAT, ONLY);
+            self.runner.forget(HEARTBEAT.name, ONLY);
         }
         self.alerts()
     }

@@ -1,15 +1,14 @@
 //! Notices that the last node was killed or lost its power: it has left the file that it removes when it stops.
 
-use super::Health;
-use crate::clock::{DAY, age, modified_us, timestamp};
-use crate::error::{Error, Kind, Result, listed};
-use crate::node::Node;
-use crate::problem::{Code, Problem};
-use crate::root::Root;
+use crate::Health;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::OpenOptionsExt;
 use std::time::SystemTime;
+use wizefs_api::clock::{DAY, age, modified_us, timestamp};
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::problem::{Code, Problem};
+use wizefs_datadir::root::Root;
 
 const RUNNING: &str = "running";
 /// The same file after it was found. Its time says when.
@@ -25,14 +24,14 @@ fn log_failure(result: io::Result<()>) {
 }
 
 /// Call this when the root is opened.
-pub(super) fn notice(root: &Root) {
+pub fn notice(root: &Root) {
     let found = root.health_file(UNCLEAN);
     let renamed = fs::rename(root.health_file(RUNNING), &found);
     log_failure(renamed.and_then(|()| File::open(found)?.set_modified(SystemTime::now())));
 }
 
-pub(super) fn inspect(node: &Node) -> Option<Problem> {
-    let found_us = match node.root().health_file(UNCLEAN).metadata() {
+pub(super) fn inspect(health: &Health) -> Option<Problem> {
+    let found_us = match health.root.health_file(UNCLEAN).metadata() {
         Ok(metadata) => modified_us(&metadata),
         Err(e) if e.kind() == ErrorKind::NotFound => return None,
         Err(e) => {
@@ -44,13 +43,13 @@ pub(super) fn inspect(node: &Node) -> Option<Problem> {
             ));
         }
     };
-    if age(node.runner().now_us(), found_us) > DAY {
+    if age(health.runner.now_us(), found_us) > DAY {
         return None;
     }
 
     let mut message = format!("the node was killed, crashed or lost its power before {}", timestamp(found_us));
     // A ledger that cannot be read is a problem of its own.
-    let recovered = node.recovered_files(found_us).unwrap_or_default();
+    let recovered = health.buckets.recovered_files(found_us).unwrap_or_default();
     if !recovered.is_empty() {
         message += &format!("; the last saves before the present content may lack versions: {}", listed(&recovered));
     }
@@ -63,14 +62,14 @@ pub(super) fn acknowledge(root: &Root) -> Result<()> {
     fs::remove_file(&path).map_err(|e| Error::io(Kind::ConfigSave, format!("cannot remove {}", path.display()), &e))
 }
 
-impl Health<'_> {
-    pub(crate) fn note_start(&self) {
+impl Health {
+    pub fn note_start(&self) {
         self.stay_for_hooks();
-        let path = self.node.root().health_file(RUNNING);
+        let path = self.root.health_file(RUNNING);
         log_failure(File::options().append(true).create(true).mode(0o600).open(path).map(drop));
     }
 
-    pub(crate) fn note_clean_stop(&self) {
-        log_failure(fs::remove_file(self.node.root().health_file(RUNNING)));
+    pub fn note_clean_stop(&self) {
+        log_failure(fs::remove_file(self.root.health_file(RUNNING)));
     }
 }

@@ -1,236 +1,131 @@
-//! [`Node`]: the core that routes and features call.
+//! [`Node`]: builds the services of one data directory in their order, and closes them.
 //!
-//! It owns the lock of the root folder, the ledger, the open buckets, their mounts and the sealer. Every method blocks, so async
-//! callers use a worker thread.
+//! Every method of a service blocks, so async callers use a worker thread.
 
-pub(crate) mod access;
-pub(crate) mod buckets;
-pub(crate) mod chain;
-pub(crate) mod cluster;
-pub(crate) mod copies;
-pub(crate) mod counters;
-pub(crate) mod errors;
-pub(crate) mod exclusions;
-pub(crate) mod files;
-pub(crate) mod health;
-mod listeners;
-pub(crate) mod mounts;
-pub(crate) mod past;
-mod sessions;
-mod settings;
-pub(crate) mod snapshots;
-pub(crate) mod stake;
-pub(crate) mod versions;
-pub(crate) mod wallets;
+pub mod rescue;
+pub mod workers;
 
-pub(crate) use buckets::encryption::key_file;
-pub(crate) use buckets::findings::Finished;
-pub(crate) use buckets::imports::Started;
-pub(crate) use buckets::rescue::Rescue;
-pub(crate) use chain::events::Cursor;
-pub(crate) use chain::history::{LogQuery, integrity_of_folder, rebuild_folder};
-pub(crate) use cluster::Opening;
-pub(crate) use cluster::membership::own_name;
-pub(crate) use files::PutOptions;
-pub(crate) use files::Recorded;
-pub(crate) use files::conditions::Conditions;
-pub(crate) use files::foreign::Foreign;
-pub(crate) use files::from_copy::FromCopy;
-pub(crate) use files::guard::Fate;
-pub(crate) use files::listing::ListQuery;
-pub(crate) use files::order::Order;
-pub(crate) use files::replaced::Replaced;
-pub(crate) use files::search::SearchQuery;
-pub(crate) use mounts::ending::{MOUNT_WATCHER, Stop};
-pub(crate) use mounts::history::{HISTORY_MOUNTER, HistoryMounts};
-pub(crate) use mounts::in_place::uncovered;
-pub(crate) use mounts::mountpoint::{ALLOW_OTHERS, may_allow_other, our_mounts};
-pub(crate) use mounts::notes::MountNotes;
-pub(crate) use mounts::own_path::OWN_PATH_WATCHER;
-pub(crate) use mounts::past::{PastMounts, Shown};
-pub(crate) use mounts::wanted::WantedMounts;
-pub(crate) use sessions::Download;
-pub(crate) use sessions::Sessions;
+use std::sync::Arc;
+use std::time::Duration;
+use wizefs_admin::counters::Counters;
+use wizefs_admin::health::Inspector;
+use wizefs_admin::lifecycle::Lifecycle;
+use wizefs_admin::retention::Retention;
+use wizefs_admin::services::Admin;
+use wizefs_admin::values::Values;
+use wizefs_admin::verify::Verifier;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_audit::evidence::Evidence;
+use wizefs_audit::export::Exporter;
+use wizefs_audit::services::Audit;
+use wizefs_audit::shards::Shards;
+use wizefs_audit::shards::main_chain::MainChain;
+use wizefs_audit::witnesses::Witnesses;
+use wizefs_backup::Offsite;
+use wizefs_datadir::config::Config;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::root::RootLock;
+use wizefs_interface::Ui;
+use wizefs_ledger::Ledger;
+use wizefs_mail::Mail;
+use wizefs_monitoring::Health;
+use wizefs_replication::agreement::Agreement;
+use wizefs_replication::cluster::Cluster;
+use wizefs_replication::copier::Copier;
+use wizefs_replication::downloads::Downloads;
+use wizefs_replication::holders::Holders;
+use wizefs_replication::homes::Homes;
+use wizefs_replication::local_copies::LocalCopies;
+use wizefs_replication::peers::Peers;
+use wizefs_replication::readers::Readers;
+use wizefs_replication::requests::Requests;
+use wizefs_replication::roles::Roles;
+use wizefs_replication::services::Replication;
+use wizefs_replication::stake::Stake;
+use wizefs_runner::Runner;
+use wizefs_sites::Sites;
+use wizefs_storage::access::Access;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::chain::consensus;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::history::History;
+use wizefs_storage::history_mounts::HistoryMounts;
+use wizefs_storage::live_config::LiveConfig;
+use wizefs_storage::log::Log;
+use wizefs_storage::members::Members;
+use wizefs_storage::migrations;
+use wizefs_storage::migrations::Migrations;
+use wizefs_storage::mounts::Mounts;
+use wizefs_storage::notes::Notes;
+use wizefs_storage::past_mounts::PastMounts;
+use wizefs_storage::removal::Removal;
+use wizefs_storage::repositories::Repositories;
+use wizefs_storage::run_mode::RunMode;
+use wizefs_storage::services::Storage;
+use wizefs_storage::services::open_directory;
+use wizefs_storage::versions::Versions;
+use wizefs_storage::versions::keeper::KEEPER;
+use wizefs_storage::wallets::Wallets;
+use wizefs_tokens::Tokens;
 
-use crate::api;
-use crate::config::Config;
-use crate::error::{Error, Kind, Result};
-use crate::features::Features;
-use crate::migrations;
-use crate::name::BucketName;
-use crate::registry::Registry;
-use crate::root::{Root, RootLock, trial};
-use crate::runner::{Runner, Worker};
-use crate::who::{Attribution, Users};
-use buckets::{encryption, findings, imports, removal};
-use chain::{events, keys, sealer};
-use cluster::Cluster;
-use parking_lot::{Mutex, RwLock, RwLockReadGuard};
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Weak};
-use std::time::{Duration, SystemTime};
-use tokio::sync::watch;
-use versions::Versions;
-use wallets::coins;
-use wizefs_fs::AnyBucket;
-use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{BucketId, Ledger, Owner};
-
-/// The workers that the core starts by itself.
-pub(crate) fn workers() -> impl Iterator<Item = &'static Worker<Node>> {
-    [&versions::KEEPER, &health::certificate::RELOADER].into_iter().chain(cluster::WORKERS)
-}
-
-/// Why this process opened the root.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Role {
-    /// For one command that needs no mount.
-    Command,
-    /// To serve mounts and requests until its last mount is gone.
-    Mounts,
-    /// To serve until it is stopped.
-    Service,
-}
-
-/// The process that serves one root. See the module documentation.
-pub(crate) struct Node {
-    root: Root,
-    role: Role,
-    /// Somebody wants the node to stay after its last mount.
-    stays: AtomicBool,
-    ledger: Arc<Ledger>,
-    wallet: Owner,
-    /// Whether the file of a wallet may still have to get its new key.
-    is_rotating: Mutex<bool>,
-    registry: Mutex<Registry>,
-    /// Buckets in use. Each is opened when it is first needed.
-    open: Mutex<BTreeMap<BucketName, Arc<OpenBucket>>>,
-    /// The keys of encrypted buckets, while these are open.
-    unlocked: Mutex<BTreeMap<BucketName, encryption::Unlocked>>,
-    /// One bucket is opened at a time.
-    opening: Mutex<()>,
-    /// Create, delete, mount and unmount happen one at a time.
-    lifecycle: Mutex<()>,
-    /// So do changes of exclusions.
-    excluding: Mutex<()>,
-    /// Conditional changes happen one at a time.
-    conditional: Mutex<()>,
-    /// Lazily unmounted buckets, which programs may still use.
-    detached: Mutex<Vec<(BucketName, wizefs_fs::Mount)>>,
-    /// Folders that were covered by a mount that a killed node left.
-    uncovered: Mutex<BTreeMap<BucketName, PathBuf>>,
-    past_mounts: mounts::past::State,
-    runner: Runner<Node>,
-    health: health::State,
-    sealer: sealer::Sealer,
-    events: events::Events,
-    cluster: cluster::State,
-    copies: Arc<copies::State>,
-    versions: versions::State,
-    migrations: migrations::State,
-    /// Who uses the services with a browser.
-    sessions: Arc<Sessions>,
-    users: Arc<Users>,
-    attribution: Arc<Attribution>,
-    /// Notes get their numbers one at a time.
-    numbering: Mutex<()>,
-    chosen: settings::Chosen,
-    attempts: mounts::attempts::Attempts,
-    mount_notes: MountNotes,
-    checks: findings::Checks,
-    imports: imports::Imports,
-    /// Transfers that wait for a signature.
-    prepared: coins::Prepared,
-    listeners: Mutex<listeners::Listeners>,
-    /// The node only creates these states, and hands them out.
-    features: Features,
-    weak: Weak<Node>,
-    counters: counters::Counters,
-    since: SystemTime,
-    stop: watch::Sender<bool>,
-    keys_changed: watch::Sender<()>,
+/// The services of one data directory, for routes and commands. No service knows this type.
+pub struct Node {
+    pub root: Root,
+    pub ledger: Arc<Ledger>,
+    pub runner: Arc<Runner>,
+    pub run_mode: RunMode,
+    pub live_config: Arc<LiveConfig>,
+    pub members: Arc<Members>,
+    pub agreement: Arc<Agreement>,
+    pub chain: Arc<Chain>,
+    pub catalog: Arc<Catalog>,
+    pub migrations: Arc<Migrations>,
+    pub repositories: Arc<Repositories>,
+    pub buckets: Arc<OpenBuckets>,
+    pub access: Arc<Access>,
+    pub readers: Arc<Readers>,
+    pub local_copies: Arc<LocalCopies>,
+    pub downloads: Arc<Downloads>,
+    pub versions: Arc<Versions>,
+    pub files: Arc<Files>,
+    pub history: Arc<History>,
+    pub notes: Arc<Notes>,
+    pub log: Arc<Log>,
+    pub past_mounts: Arc<PastMounts>,
+    pub history_mounts: Arc<HistoryMounts>,
+    pub mounts: Arc<Mounts>,
+    pub removal: Arc<Removal>,
+    pub wallets: Arc<Wallets>,
+    pub holders: Arc<Holders>,
+    pub roles: Arc<Roles>,
+    pub requests: Arc<Requests>,
+    pub stake: Arc<Stake>,
+    pub copier: Arc<Copier>,
+    pub homes: Arc<Homes>,
+    pub cluster: Arc<Cluster>,
+    pub counters: Arc<Counters>,
+    pub values: Arc<Values>,
+    pub retention: Arc<Retention>,
+    pub lifecycle: Arc<Lifecycle>,
+    pub inspector: Arc<Inspector>,
+    pub verifier: Arc<Verifier>,
+    pub offsite: Arc<Offsite>,
+    pub main_chain: Arc<MainChain>,
+    pub shards: Arc<Shards>,
+    pub witnesses: Arc<Witnesses>,
+    pub evidence: Arc<Evidence>,
+    pub exporter: Arc<Exporter>,
+    pub mail: Arc<Mail>,
+    pub tokens: Arc<Tokens>,
+    pub sites: Arc<Sites>,
+    pub health: Arc<Health>,
+    pub ui: Arc<Ui>,
+    serving_workers: Vec<&'static str>,
     /// Declared last: everything above is closed before the next node may open it.
     _lock: RootLock,
-}
-
-/// A bucket in use.
-pub(crate) struct OpenBucket {
-    /// Its name.
-    pub(crate) name: BucketName,
-    /// Its id on the ledger.
-    pub(crate) id: BucketId,
-    /// The file system. Replaced when a mount asks for other promises, hence the lock.
-    fs: RwLock<AnyBucket>,
-    /// Of an encrypted bucket: what finds its paths in the ledger.
-    keys: Option<Arc<BucketKeys>>,
-    /// Its files are encrypted, and this node has no key: it keeps a copy for another node.
-    is_locked: bool,
-    /// Whether the backing existed before the bucket.
-    pub(crate) adopted: bool,
-    /// How many checks of the mounts have passed since it was last used.
-    unused: AtomicU32,
-    /// The bucket is closed. Callers that found it before may still hold it.
-    closed: AtomicBool,
-    /// A mount has ended, and the bucket still has to be recorded and closed.
-    has_ended_mount: AtomicBool,
-    options: Mutex<buckets::Promises>,
-    mount: Mutex<Option<mounts::Mounted>>,
-    /// Held while changes made through a mount are recorded. This takes long for large files, because they are hashed.
-    recording: Mutex<()>,
-    /// How many changes were found when it was opened, until a mount reports them.
-    recovered: Mutex<u64>,
-}
-
-impl OpenBucket {
-    /// The file system. It is neither closed nor replaced while the guard is held.
-    ///
-    /// # Errors
-    /// [`Kind::Busy`] when the bucket was closed since it was found.
-    pub(crate) fn fs(&self) -> Result<RwLockReadGuard<'_, AnyBucket>> {
-        self.is_used();
-        let fs = self.fs.read();
-        if self.closed.load(Ordering::Acquire) {
-            let error = Error::new(Kind::Busy, format!("{} was just closed", self.name));
-            return Err(error.hint("try again"));
-        }
-        Ok(fs)
-    }
-
-    /// The keys, if the bucket is encrypted and unlocked.
-    pub(crate) fn keys(&self) -> Option<&BucketKeys> {
-        self.keys.as_deref()
-    }
-
-    /// Whether somebody waits to close or reopen the bucket. Long work should then release its guard.
-    pub(crate) fn is_awaited(&self) -> bool {
-        self.fs.try_read().is_none()
-    }
-
-    /// Like [`OpenBucket::fs`], but returns `None` instead of waiting.
-    fn fs_at_once(&self) -> Option<RwLockReadGuard<'_, AnyBucket>> {
-        self.fs.try_read().filter(|_| !self.closed.load(Ordering::Acquire))
-    }
-}
-
-/// Make the files of a data directory ready for a node, and return its buckets.
-fn open_directory(root: &Root, lock: &RootLock) -> Result<Registry> {
-    root.create()?;
-    if trial::is_trial(root.path()) {
-        trial::isolate();
-    }
-    migrations::migrate_files(root, lock)?;
-
-    let mut registry = Registry::open(root.path())?;
-    if let Err(error) = registry.bar_unnumbered_releases() {
-        // Somebody has removed the file. A full disk must not prevent a node from starting.
-        tracing::warn!(%error, "wizedb.conf is written with the next change");
-    }
-    removal::sweep(root, &mut registry)?;
-    // This comes before a dead mount is cleared, which lets programs reach the folder below it.
-    registry.names().for_each(|name| wizefs_fs::recover::Session::note_none_runs(&registry.state_dir(name)));
-    Ok(registry)
 }
 
 impl Node {
@@ -239,260 +134,134 @@ impl Node {
     ///
     /// # Errors
     /// Configuration (20-23), the ledger (26), a full disk.
-    pub(crate) fn open(config: &Config, lock: RootLock, role: Role, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
-        crate::offsite::settings::expect_no_rescue(&Root::new(&config.root))?;
-        Node::open_any(config, lock, role, phase)
+    pub fn open(config: &Config, lock: RootLock, run_mode: RunMode, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
+        wizefs_stores::settings::expect_no_rescue(&Root::new(&config.root))?;
+        Node::open_any(config, lock, run_mode, phase)
     }
 
     /// Open a root for the rescue that makes its files.
-    pub(crate) fn open_rescued(config: &Config, lock: RootLock) -> Result<Arc<Node>> {
-        Node::open_any(config, lock, Role::Command, &|_| ())
+    fn open_rescued(config: &Config, lock: RootLock) -> Result<Arc<Node>> {
+        Node::open_any(config, lock, RunMode::Command, &|_| ())
     }
 
-    fn open_any(config: &Config, lock: RootLock, role: Role, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
+    fn open_any(config: &Config, lock: RootLock, run_mode: RunMode, phase: &dyn Fn(&str)) -> Result<Arc<Node>> {
         let root = Root::new(&config.root);
         let registry = open_directory(&root, &lock)?;
-        let features = Features::open(&root);
+        wizefs_sites::sweep(&root);
+        wizefs_backup::sweep(&root);
+        wizefs_monitoring::unclean::notice(&root);
+
         phase("opening the ledger");
-        let ledger = Arc::new(keys::open_ledger(&root, &registry, config.stamp_bits)?);
-        migrations::migrate_ledger(&root, &ledger)?;
-        let attribution = Attribution::new(Arc::clone(&ledger), crate::config::file::records_who(root.path())?);
-        let chosen = settings::Chosen::of(config);
-        let node = Arc::new_cyclic(|node| Node {
-            users: Arc::new(Users::open(&root)),
-            attribution: Arc::new(attribution),
-            numbering: Mutex::default(),
-            runner: Runner::new(Weak::clone(node), Box::new(api::now_us), root.health_file("tasks")),
-            health: health::State::default(),
-            sealer: sealer::Sealer::new(node.clone()),
-            events: events::Events::new(),
-            cluster: cluster::State::new(&root, &ledger, config.peer_listen),
-            copies: Arc::default(),
-            versions: versions::State::default(),
-            migrations: migrations::State::default(),
-            mount_notes: MountNotes::open(&root),
-            root,
-            role,
-            stays: AtomicBool::new(false),
-            sessions: Arc::default(),
-            wallet: *ledger.own(),
-            is_rotating: Mutex::new(true),
-            ledger,
-            registry: Mutex::new(registry),
-            open: Mutex::new(BTreeMap::new()),
-            unlocked: Mutex::default(),
-            opening: Mutex::new(()),
-            lifecycle: Mutex::new(()),
-            excluding: Mutex::new(()),
-            conditional: Mutex::new(()),
-            detached: Mutex::new(Vec::new()),
-            uncovered: Mutex::default(),
-            past_mounts: mounts::past::State::default(),
-            chosen,
-            attempts: mounts::attempts::Attempts::default(),
-            checks: findings::Checks::default(),
-            imports: imports::Imports::default(),
-            prepared: coins::Prepared::default(),
-            listeners: Mutex::default(),
-            features,
-            weak: Weak::clone(node),
-            counters: counters::Counters::default(),
-            since: SystemTime::now(),
-            stop: watch::Sender::new(false),
-            keys_changed: watch::Sender::default(),
-            _lock: lock,
-        });
-        migrations::migrate_buckets(&node);
-        node.uncover_folders();
-        node.forget_gone_mounts()?;
-        PastMounts::of(&node).clear_dead();
-        node.finish_rotations();
-        node.sealer.start()?;
-        node.settle_folders();
-        if role != Role::Command {
+        let (storage, agreement) = Storage::open(config, registry, run_mode, Agreement::new)?;
+        let mut node = Node::build(config, storage, agreement, lock);
+        node.serving_workers = workers::add_all(&node);
+        let node = Arc::new(node);
+
+        migrations::migrate_buckets(&node.migrations);
+        node.mounts.uncover_folders();
+        node.mounts.forget_gone_mounts()?;
+        node.past_mounts.clear_dead();
+        node.wallets.finish_rotations();
+        node.chain.sealer.start()?;
+        node.removal.settle_folders();
+        if run_mode != RunMode::Command {
             wizefs_fs::threads::fix_priority().map_err(|e| Error::io(Kind::Failed, "cannot start a thread", &e))?;
-            WantedMounts::of(&node).plan_all();
-            node.runner.start(&versions::KEEPER)?;
+            node.mounts.plan_all();
+            node.runner.start(KEEPER.name)?;
         }
         Ok(node)
     }
 
-    /// The chain.
-    pub(crate) fn ledger(&self) -> &Arc<Ledger> {
-        &self.ledger
-    }
+    fn build(config: &Config, storage: Storage, agreement: Arc<Agreement>, lock: RootLock) -> Node {
+        let peers = Peers::new(&storage, agreement);
+        let folders = Folders::new(&storage, peers.local_copies.clone(), peers.downloads.clone());
+        let replication = Replication::new(&storage, &peers, &folders, config.peer_listen);
+        let admin = Admin::new(&storage, &peers, &folders, &replication);
 
-    /// The root folder.
-    pub(crate) fn root(&self) -> &Root {
-        &self.root
-    }
+        let offsite = Offsite::new(&storage, &peers, &folders, &replication, &admin);
+        let audit = Audit::new(&storage, &peers, &folders, &replication, &offsite);
+        let mail = Mail::new(&storage, &peers, &folders, &admin, &audit);
+        let tokens = Tokens::new(&storage, &peers, &folders, &mail);
+        let sites = Sites::new(&storage, &folders, &admin);
+        let health = Health::new(&storage, &peers, &folders, &admin, &offsite, &audit, &mail);
+        let ui = Ui::new(&storage, &admin);
 
-    /// The states of the features. Only these can look inside.
-    pub(crate) fn features(&self) -> &Features {
-        &self.features
-    }
-
-    /// Which buckets are known to have the current format.
-    pub(crate) fn migrations(&self) -> &migrations::State {
-        &self.migrations
-    }
-
-    /// What runs the background work, and has its clock.
-    pub(crate) fn runner(&self) -> &Runner<Node> {
-        &self.runner
-    }
-
-    /// This node, for a task or thread that outlives the caller.
-    pub(crate) fn to_arc(&self) -> Arc<Node> {
-        self.weak.upgrade().expect("invariant: a node that is borrowed is in its Arc")
-    }
-
-    /// Why this process opened the root.
-    pub(crate) fn role(&self) -> Role {
-        self.role
-    }
-
-    /// The address of the node's wallet, and its name.
-    pub(crate) fn wallet(&self) -> (String, &'static str) {
-        (self.wallet.address().to_string(), crate::wallets::DEFAULT)
-    }
-
-    /// The free bytes on the disk of the root, and how long the node has been running.
-    ///
-    /// # Errors
-    /// The kernel cannot say how much space is free.
-    pub(crate) fn free_space(&self) -> Result<(u64, Duration)> {
-        let space = rustix::fs::statvfs(self.root.path())
-            .map_err(|e| Error::io(Kind::Root, "cannot see how much space is free", &e.into()))?;
-        let uptime = self.since.elapsed().unwrap_or_default();
-        Ok((space.f_bavail.saturating_mul(space.f_frsize), uptime))
-    }
-
-    /// Counters for the metrics.
-    pub(crate) fn counters(&self) -> &counters::Counters {
-        &self.counters
-    }
-
-    /// Sessions of browsers.
-    pub(crate) fn sessions(&self) -> &Arc<Sessions> {
-        &self.sessions
-    }
-
-    /// The tokens with names.
-    pub(crate) fn users(&self) -> &Arc<Users> {
-        &self.users
-    }
-
-    /// What records who makes a change.
-    pub(crate) fn attribution(&self) -> &Attribution {
-        &self.attribution
-    }
-
-    /// Stay after the last mount is gone, until the node is asked to end.
-    pub(crate) fn stay(&self) {
-        self.stays.store(true, Ordering::Release);
-    }
-
-    /// Ask the server to stop the node.
-    pub(crate) fn request_stop(&self) {
-        self.runner.stop();
-        self.stop.send_replace(true);
-    }
-
-    /// Whether the node is stopping.
-    pub(crate) fn is_stopping(&self) -> bool {
-        *self.stop.borrow()
-    }
-
-    /// Changes to true when the node is asked to stop.
-    pub(crate) fn stopping(&self) -> watch::Receiver<bool> {
-        self.stop.subscribe()
-    }
-
-    /// Changes when a wallet gets a new key, or a mount may have unlocked a bucket.
-    pub(crate) fn keys_changed(&self) -> watch::Receiver<()> {
-        self.keys_changed.subscribe()
-    }
-
-    /// Why the node accepts no writes, does not answer the kernel, or makes nothing final. `None` if it works.
-    pub(crate) fn problem(&self) -> Option<String> {
-        let first = health::blockers(self).into_iter().next().or_else(|| Cluster::of(self).stall())?;
-        Some(first.message)
-    }
-
-    /// The node at a glance, without what [`WantedMounts::status`] and the features add.
-    ///
-    /// # Errors
-    /// The ledger or a bucket's configuration cannot be read.
-    pub(crate) fn status(&self) -> Result<api::Status> {
-        let running = self.role != Role::Command;
-        let tip = self.ledger.tip();
-        let (buckets, witnessed) = (self.buckets()?, self.last_witnessed()?);
-        let head_time = i64::try_from(tip.header.time_us).ok().map(api::time);
-        // Skip buckets that are being reopened.
-        let open = self.open_buckets();
-        let unsettled = open.iter().filter_map(|bucket| Some(bucket.fs_at_once()?.unsettled())).sum();
-        let listeners = self.listeners();
-        Ok(api::Status {
-            v: api::V,
-            node: api::NodeStatus {
-                running,
-                pid: running.then(std::process::id),
-                version: env!("CARGO_PKG_VERSION").to_owned(),
-                rest: listeners.rest.map(|address| address.to_string()),
-                grpc: listeners.grpc.map(|address| address.to_string()),
-                chain: listeners.chain.map(|address| address.to_string()),
-                keys: listeners.keys.map(|address| address.to_string()),
-                sites: listeners.sites.map(|address| address.to_string()),
-                tls: listeners.fingerprint,
-                token: listeners.token,
-                since: running.then(|| jiff::Timestamp::try_from(self.since).unwrap_or_default().to_string()),
-                problem: self.problem(),
-            },
-            ledger: api::LedgerStatus {
-                chain: self.ledger.chain_id().to_string(),
-                vkey: self.ledger.vkey(),
-                height: tip.header.height,
-                head: tip.hash().to_string(),
-                head_time,
-                transactions: self.ledger.size(),
-                witnessed: witnessed.as_ref().map(|last| last.size),
-                witnessed_root: witnessed.as_ref().and_then(|last| last.root.clone()),
-                witnessed_time: witnessed.and_then(|last| last.time),
-                pending: self.ledger.pending().count(),
-                unsettled,
-            },
-            buckets,
-            nodes: Cluster::of(self).nodes().nodes,
-            requests: self.requests(),
-            not_recording: Vec::new(),
-            witnesses: Vec::new(),
-            shard: None,
-            offsite: None,
-            problems: None,
-        })
+        Node {
+            root: storage.root,
+            ledger: storage.ledger,
+            runner: storage.runner,
+            run_mode: storage.run_mode,
+            live_config: storage.live_config,
+            members: storage.members,
+            agreement: peers.agreement,
+            chain: storage.chain,
+            catalog: storage.catalog,
+            migrations: storage.migrations,
+            repositories: storage.repositories,
+            buckets: storage.buckets,
+            access: storage.access,
+            readers: peers.readers,
+            local_copies: peers.local_copies,
+            downloads: peers.downloads,
+            versions: folders.versions,
+            files: folders.files,
+            history: folders.history,
+            notes: folders.notes,
+            log: folders.log,
+            past_mounts: folders.past_mounts,
+            history_mounts: folders.history_mounts,
+            mounts: folders.mounts,
+            removal: folders.removal,
+            wallets: folders.wallets,
+            holders: replication.holders,
+            roles: replication.roles,
+            requests: replication.requests,
+            stake: replication.stake,
+            copier: replication.copier,
+            homes: replication.homes,
+            cluster: replication.cluster,
+            counters: admin.counters,
+            values: admin.values,
+            retention: admin.retention,
+            lifecycle: admin.lifecycle,
+            inspector: admin.inspector,
+            verifier: admin.verifier,
+            offsite,
+            main_chain: audit.main_chain,
+            shards: audit.shards,
+            witnesses: audit.witnesses,
+            evidence: audit.evidence,
+            exporter: audit.exporter,
+            mail,
+            tokens,
+            sites,
+            health,
+            ui,
+            serving_workers: Vec::new(),
+            _lock: lock,
+        }
     }
 
     /// Settle all files, seal, and close the buckets, which must be unmounted already.
     ///
     /// # Errors
     /// Something could not be settled or sealed. It stays pending until the next start.
-    pub(crate) fn close(&self) -> Result<()> {
+    pub fn close(&self) -> Result<()> {
         // Workers open buckets, so they end first.
         self.runner.shut_down();
         let mut result = self.settle_within(Duration::ZERO);
-        Versions::of(self).finish_command();
-        for bucket in &self.open_buckets() {
+        self.versions.finish_command();
+        for bucket in &self.buckets.open_buckets() {
             result = result.and(bucket.fs.read().close().map_err(Error::from));
         }
-        self.open.lock().clear();
-        self.sealer.end();
+        self.buckets.open.lock().clear();
+        self.chain.sealer.end();
         result
     }
 
     /// Record what programs did, and seal it; the others of several nodes are waited for a moment only.
-    pub(crate) fn settle(&self) {
-        if let Err(error) = self.settle_within(cluster::SHORT_PATIENCE) {
+    pub fn settle(&self) {
+        if let Err(error) = self.settle_within(consensus::SHORT_PATIENCE) {
             // Closing tries it again, and reports the error.
             tracing::debug!(%error, "not everything is sealed");
         }
@@ -500,21 +269,25 @@ impl Node {
 
     fn settle_within(&self, patience: Duration) -> Result<()> {
         let mut result = Ok(());
-        for bucket in self.open_buckets() {
+        for bucket in self.buckets.open_buckets() {
             result = result.and(bucket.fs.read().record().map(drop).map_err(Error::from));
         }
-        result.and(self.seal_or_keep_within(patience))
+        result.and(self.chain.seal_or_keep_within(patience))
     }
 
     /// Return when the snapshots and the background work that are due have been done.
-    pub(crate) fn run_due(&self) {
-        for bucket in self.open_buckets() {
+    pub fn run_due(&self) {
+        for bucket in self.buckets.open_buckets() {
             bucket.fs.read().take_due_snapshot();
         }
         self.runner.run_due();
     }
+}
 
-    fn open_buckets(&self) -> Vec<Arc<OpenBucket>> {
-        self.open.lock().values().cloned().collect()
+impl Drop for Node {
+    /// No background work may outlive the lock.
+    fn drop(&mut self) {
+        self.runner.stop();
+        self.chain.sealer.end();
     }
 }

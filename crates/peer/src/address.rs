@@ -11,9 +11,9 @@ const LASTING_PORTS: Range<u16> = 14_000..30_000;
 const TRIES: usize = 100;
 
 /// Listen on an address. For port 0, a port is chosen that will probably be free at the next start too.
-pub(crate) fn bind(at: SocketAddr) -> io::Result<TcpListener> {
+pub fn bind(at: SocketAddr) -> io::Result<TcpListener> {
     for _ in (0..TRIES).take_while(|_| at.port() == 0) {
-        let offset = u16::from_le_bytes(crate::random::bytes()?) % (LASTING_PORTS.end - LASTING_PORTS.start);
+        let offset = u16::from_le_bytes(wizefs_api::random::bytes()?) % (LASTING_PORTS.end - LASTING_PORTS.start);
         let mut candidate = at;
         candidate.set_port(LASTING_PORTS.start + offset);
         if let Ok(listener) = bind_exactly(candidate) {
@@ -45,7 +45,7 @@ fn bind_both(at: SocketAddr) -> rustix::io::Result<TcpListener> {
 }
 
 /// Get the first address at which other machines can reach this one, IPv4 before IPv6. `None` without a network.
-pub(crate) fn reachable_address() -> Option<IpAddr> {
+pub fn reachable_address() -> Option<IpAddr> {
     let mut first = std::ptr::null_mut();
     // SAFETY: the call fills `first` with a list that is freed below, once, and read only before that.
     if unsafe { libc::getifaddrs(&raw mut first) } != 0 {

@@ -1,13 +1,13 @@
 //! A short connection of a shard with a node of its main chain. It needs no task of a running node.
 
-use super::connection::{Sender, Traffic, connect};
-use super::link::ask;
-use super::{Expected, PeerKeys};
-use crate::error::{Error, Kind, Result};
+use crate::connection::{Sender, Traffic, connect};
+use crate::link::ask;
+use crate::{Expected, PeerKeys};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::LogKey;
 
 /// Runs the connection while somebody waits for it.
@@ -32,7 +32,7 @@ impl Drop for Driver {
 }
 
 /// Dropping it closes the connection, because the port has few places for strangers.
-pub(crate) struct Call {
+pub struct Call {
     sender: Sender,
     driver: Driver,
     /// How long each answer may take.
@@ -44,7 +44,7 @@ impl Call {
     ///
     /// # Errors
     /// [`Kind::Unreachable`].
-    pub(crate) fn open(address: &str, link: LogKey, expected: Expected, patience: Duration) -> Result<Call> {
+    pub fn open(address: &str, link: LogKey, expected: Expected, patience: Duration) -> Result<Call> {
         let runtime = Builder::new_current_thread().enable_all().build();
         let runtime = Some(runtime.map_err(|e| Error::io(Kind::Internal, "cannot prepare a connection", &e))?);
         let (driver, keys) = (Driver { runtime, address: address.to_owned() }, PeerKeys::of_link(link));
@@ -59,7 +59,7 @@ impl Call {
     ///
     /// # Errors
     /// [`Kind::Unreachable`], or the error of the other node.
-    pub(crate) fn ask<T: DeserializeOwned>(&mut self, route: &str, question: &impl Serialize) -> Result<T> {
+    pub fn ask<T: DeserializeOwned>(&mut self, route: &str, question: &impl Serialize) -> Result<T> {
         self.driver.run(self.patience, ask(&mut self.sender, route, question))
     }
 }

@@ -1,9 +1,8 @@
 //! Opens connections to other nodes, and shares them among callers.
 
-use super::PeerKeys;
-use super::keys::Expected;
-use super::pacing::Paced;
-use crate::error::{Error, Kind, Result};
+use crate::PeerKeys;
+use crate::keys::Expected;
+use crate::pacing::Paced;
 use axum::body::Body;
 use futures_util::future::select_ok;
 use hyper::client::conn::http2::{self, SendRequest};
@@ -15,6 +14,7 @@ use std::time::{Duration, Instant};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::{sleep, timeout};
 use tokio_rustls::rustls::pki_types::ServerName;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// Timeout for each step of opening a connection: the name, TCP and TLS. At a round trip of a second, a packet may be lost in each.
 const CONNECT: Duration = Duration::from_secs(5);
@@ -25,18 +25,18 @@ const KEEP_ALIVE: Duration = Duration::from_secs(4);
 /// Timeout for the answer to a ping.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(8);
 
-pub(super) type Sender = SendRequest<Body>;
+pub(crate) type Sender = SendRequest<Body>;
 
 /// What a connection carries. Files have their own, so that no vote or block waits behind them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Traffic {
+pub enum Traffic {
     Messages,
     Files,
 }
 
 impl Traffic {
     /// The name in the TLS handshake, by which the other side knows it.
-    pub(crate) fn server_name(self) -> &'static str {
+    pub fn server_name(self) -> &'static str {
         match self {
             Traffic::Messages => "wizefs.invalid",
             Traffic::Files => "files.wizefs.invalid",
@@ -81,7 +81,7 @@ async fn connect_to(
     expected: Expected,
     traffic: Traffic,
 ) -> Result<Sender> {
-    crate::root::trial::expect_not_isolated()?;
+    wizefs_datadir::root::trial::expect_not_isolated()?;
     let failed = |what: &str| unreachable(shown, what);
     let stream = timeout(CONNECT, TcpStream::connect(address)).await.map_err(|_| failed("does not answer"))?;
     let stream = stream.and_then(|stream| stream.set_nodelay(true).map(|()| stream));

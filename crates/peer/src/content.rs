@@ -1,11 +1,8 @@
 //! Fetches file contents from other nodes, as bao slices. Each group of 16 KiB is compared with the BLAKE3 hash from the
 //! chain before it is used.
 
-use super::Links;
-use super::link::send;
-use crate::api::url::segments;
-use crate::error::{Error, Kind};
-use crate::proof_check::slice::{End, decode_beginning};
+use crate::Links;
+use crate::link::send;
 use axum::http::Method;
 use http_body_util::BodyExt;
 use serde::{Deserialize, Serialize};
@@ -17,6 +14,10 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::url::segments;
+use wizefs_evidence::proof_check::slice::{End, decode_beginning};
 use wizefs_ledger::{BucketId, TreePath};
 
 /// How long a node may take to begin its answer, before the next one is asked.
@@ -25,50 +26,50 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// read the whole file first.
 pub(super) const SILENCE: Duration = Duration::from_secs(30);
 /// Maximum number of bytes that are requested at once. The next ones are requested while these are checked.
-pub(crate) const PART_BYTES: u64 = 2 << 20;
+pub const PART_BYTES: u64 = 2 << 20;
 
 /// The content that the chain has for a file.
 #[derive(Debug, Clone, Copy, Deserialize)]
-pub(crate) struct Wanted {
+pub struct Wanted {
     /// Size in bytes.
-    pub(crate) size: u64,
+    pub size: u64,
     /// BLAKE3.
     #[serde(with = "as_hex")]
-    pub(crate) blake3: [u8; 32],
+    pub blake3: [u8; 32],
 }
 
 /// A request for a part of a file.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Part {
+pub struct Part {
     /// Size of the whole file.
-    pub(crate) size: u64,
+    pub size: u64,
     /// BLAKE3 of the whole file.
     #[serde(with = "as_hex")]
-    pub(crate) blake3: [u8; 32],
+    pub blake3: [u8; 32],
     /// Offset of the first byte.
-    pub(crate) first: u64,
+    pub first: u64,
     /// Offset of the last byte.
-    pub(crate) last: u64,
+    pub last: u64,
 }
 
 mod as_hex {
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
 
     pub(super) fn serialize<S: Serializer>(bytes: &[u8; 32], serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&crate::api::hex(bytes))
+        serializer.serialize_str(&wizefs_api::hex(bytes))
     }
 
     pub(super) fn deserialize<'a, D: Deserializer<'a>>(deserializer: D) -> Result<[u8; 32], D::Error> {
         let text = String::deserialize(deserializer)?;
-        crate::api::unhex(&text).ok_or_else(|| D::Error::custom("not 64 hexadecimal digits"))
+        wizefs_api::unhex(&text).ok_or_else(|| D::Error::custom("not 64 hexadecimal digits"))
     }
 }
 
 /// A node that may have a file.
 #[derive(Debug, Clone)]
-pub(crate) struct Holder {
-    pub(crate) number: u64,
-    pub(crate) name: String,
+pub struct Holder {
+    pub number: u64,
+    pub name: String,
 }
 
 /// Why a slice did not arrive completely.
@@ -88,7 +89,7 @@ type Doubt<'a> = dyn Fn(u64) + Send + 'a;
 
 /// A file that is being received from other nodes. Reading returns only bytes that match the chain. If a node stops in the
 /// middle, or sends other bytes, the rest comes from the next one.
-pub(crate) struct Arriving<'a> {
+pub struct Arriving<'a> {
     ask: Box<Ask<'a>>,
     doubt: Box<Doubt<'a>>,
     runtime: Handle,
@@ -112,7 +113,7 @@ pub(crate) struct Arriving<'a> {
 
 impl<'a> Arriving<'a> {
     /// Receive the file at `path` of a bucket in these `ranges`, each of which begins at a multiple of 16 KiB.
-    pub(crate) fn new(
+    pub fn new(
         links: &'a Arc<Links>,
         runtime: Handle,
         (bucket, path): (&BucketId, &TreePath),
@@ -122,7 +123,7 @@ impl<'a> Arriving<'a> {
         let (uri, on) = (format!("/peer/content/{bucket}/{}", segments(path.as_bytes())), runtime.clone());
         let ask = move |node, part: Part, patience| {
             let Part { size, blake3, first, last } = part;
-            let uri = format!("{uri}?size={size}&blake3={}&first={first}&last={last}", crate::api::hex(&blake3));
+            let uri = format!("{uri}?size={size}&blake3={}&first={first}&last={last}", api::hex(&blake3));
             on.spawn(receive(Arc::clone(links), (node, patience), uri))
         };
         Arriving::by((Box::new(ask), Box::new(|node| links.doubt(node))), runtime, (wanted, ranges), holders)
@@ -141,7 +142,7 @@ impl<'a> Arriving<'a> {
     }
 
     /// Get the reason why reading failed.
-    pub(crate) fn why(&self) -> Error {
+    pub fn why(&self) -> Error {
         self.why.clone()
     }
 
@@ -157,7 +158,7 @@ impl<'a> Arriving<'a> {
     ///
     /// # Errors
     /// No node has the rest. [`Arriving::why`] says more.
-    pub(crate) fn next_piece(&mut self) -> io::Result<Option<(u64, Vec<u8>)>> {
+    pub fn next_piece(&mut self) -> io::Result<Option<(u64, Vec<u8>)>> {
         while let Some(part) = self.part_from(self.at) {
             let Some(holder) = self.holders.front().cloned() else {
                 if let Some(silent) = self.silent.pop() {
@@ -321,7 +322,8 @@ mod tests {
             asked.lock().push((number, part.first));
             io::Seek::rewind(&mut &file).unwrap();
             let mut slice =
-                crate::proof_check::slice::encode(&file, &part.blake3, part.size, part.first, part.last).unwrap();
+                wizefs_evidence::proof_check::slice::encode(&file, &part.blake3, part.size, part.first, part.last)
+                    .unwrap();
             let away = Some(Problem::Failed(Error::new(Kind::Unreachable, "away")));
             let problem = match nodes[number as usize] {
                 Node::Good => None,

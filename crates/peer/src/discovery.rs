@@ -1,15 +1,15 @@
 //! Where the other nodes are. Each has one saved address, at which it has proven its key. If it does not answer there, it is searched
 //! for under its names, and at the addresses that it or other nodes reported.
 
-use super::connection::{Sender, Traffic, connect};
-use super::keys::Expected;
-use super::link::Link;
-use super::{Links, Version};
-use crate::error::{Error, Kind, Result};
+use crate::connection::{Sender, Traffic, connect};
+use crate::keys::Expected;
+use crate::link::Link;
+use crate::{Links, Version};
 use futures_util::future::select_ok;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::Row;
 
 pub(super) const ADDRESSES: &[u8] = b"peer/address/";
@@ -69,7 +69,7 @@ impl Links {
     }
 
     /// Note the address from which a node has called. It does not replace one that works, because a router may have changed it.
-    pub(crate) fn found(&self, number: u64, address: SocketAddr) {
+    pub fn found(&self, number: u64, address: SocketAddr) {
         let link = self.link(number);
         let called_from = link.messages.get().is_none().then_some(canonical(address));
         let mut candidates = link.candidates.lock();
@@ -92,7 +92,7 @@ impl Links {
     }
 
     /// Get the saved addresses, by node number. For a node that was not reached yet, this has the one that it has given itself.
-    pub(crate) fn addresses(&self) -> BTreeMap<u64, SocketAddr> {
+    pub fn addresses(&self) -> BTreeMap<u64, SocketAddr> {
         let address = |number: &u64, link: &Link| {
             let saved = *link.address.lock();
             saved.or_else(|| link.candidates.lock().reported.get(number)?.first().copied())
@@ -114,7 +114,7 @@ impl Links {
     ///
     /// # Errors
     /// The ledger cannot be written.
-    pub(crate) fn add_name(&self, key: &[u8; 32], name: &str) -> Result<()> {
+    pub fn add_name(&self, key: &[u8; 32], name: &str) -> Result<()> {
         self.names.add(&self.ledger, key, name)
     }
 
@@ -128,7 +128,7 @@ impl Links {
     }
 
     /// Connect to a node at all of these `HOST:PORT` at once. Its messages go to the first one that answers from now on.
-    pub(crate) async fn reach_at(&self, number: u64, names: &BTreeSet<String>) -> Result<Sender> {
+    pub async fn reach_at(&self, number: u64, names: &BTreeSet<String>) -> Result<Sender> {
         if names.is_empty() {
             return Err(unknown_address(number));
         }

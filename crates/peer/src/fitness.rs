@@ -10,7 +10,7 @@ const MAX_SKEW: Duration = Duration::from_secs(30);
 /// Why a node cannot write. It sends no text, because the machines may not trust one another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Impairment {
+pub enum Impairment {
     LedgerDamaged,
     DiskFull,
     DiskFailing,
@@ -34,24 +34,24 @@ impl Impairment {
 }
 
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Fitness {
+pub struct Fitness {
     pub(super) impairment: Option<Impairment>,
     /// Its clock differs from the one here by at least this much.
     pub(super) skew: Duration,
     /// It has another block at some height. Two machines with one key have then sealed apart.
-    pub(crate) has_other_history: bool,
+    pub has_other_history: bool,
     /// Its last greeting was refused, because its program is older than 0.3.0.
-    pub(crate) is_too_old: bool,
+    pub is_too_old: bool,
 }
 
 impl Fitness {
-    pub(crate) fn is_only_skewed(self) -> bool {
+    pub fn is_only_skewed(self) -> bool {
         self.impairment.is_none() && !self.has_other_history && self.skew > MAX_SKEW
     }
 
-    pub(crate) fn describe(self, name: &str) -> Option<String> {
+    pub fn describe(self, name: &str) -> Option<String> {
         Some(match self.impairment {
-            _ if self.is_too_old => super::unsupported(name),
+            _ if self.is_too_old => crate::unsupported(name),
             _ if self.has_other_history => format!("{name} has another history than this machine"),
             Some(Impairment::LedgerDamaged) => format!("the ledger of {name} is damaged"),
             Some(Impairment::DiskFull) => format!("the disk of {name} is full"),

@@ -3,18 +3,17 @@
 //!
 //! The changes become pending again, so its own buckets go on as if it had only been away.
 
-use crate::api::now_us;
-use crate::notary::bucket_key;
-use crate::offsite::Slot;
-use crate::root::rows::{self, Base};
 use std::ops::ControlFlow;
+use wizefs_api::now_us;
+use wizefs_datadir::root::rows::{self, Base, bucket_key};
 use wizefs_ledger::stake::{Action, records};
 use wizefs_ledger::{
     Body, BucketId, Content, Draft, Entry, FileOp, Ledger, LedgerError, Pair, Put, Row, Statement, Transaction,
     TreePath,
 };
+use wizefs_stores::Slot;
 
-type Result<T> = std::result::Result<T, LedgerError>;
+pub(crate) type Result<T> = std::result::Result<T, LedgerError>;
 
 pub(super) struct Fork<'a> {
     former: &'a Ledger,

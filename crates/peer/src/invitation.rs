@@ -3,19 +3,20 @@
 //! The line contains the address of the inviting node, the beginning of its key's hash, and a secret. The node keeps
 //! only a hash of the secret.
 
-use super::keys::digest;
-use super::{DEFAULT_PORT, PeerKeys, failed};
-use crate::error::{Error, Kind, Result};
+use crate::keys::digest;
+use crate::{DEFAULT_PORT, PeerKeys, failed};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::Ledger;
 
 /// How long an invitation is valid.
-pub(crate) const GOOD_FOR: Duration = Duration::from_secs(3600);
+pub const GOOD_FOR: Duration = Duration::from_secs(3600);
 /// Maximum number of wrong secrets in a minute. After that, all requests are refused.
 const TRIES: u32 = 10;
 const VERSION: u8 = 1;
@@ -26,7 +27,7 @@ const SHARD_ROWS: &[u8] = b"peer/shard-invitation/";
 
 /// Whom an invitation is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Guest {
+pub enum Guest {
     /// A machine that becomes a node of this chain.
     Node,
     /// The same, for one that comes and goes.
@@ -37,14 +38,14 @@ pub(crate) enum Guest {
 
 /// What `wizefs join` takes: `HOST:PORT/TOKEN`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Invitation {
+pub struct Invitation {
     /// Host and port of the node that invites.
-    pub(crate) address: String,
+    pub address: String,
     /// The beginning of the SHA-256 of its key.
-    pub(crate) digest: [u8; 16],
+    pub digest: [u8; 16],
     /// Proves that the new machine is invited.
-    pub(crate) secret: [u8; 16],
-    pub(crate) is_for_shard: bool,
+    pub secret: [u8; 16],
+    pub is_for_shard: bool,
 }
 
 impl fmt::Display for Invitation {
@@ -76,7 +77,7 @@ impl FromStr for Invitation {
 }
 
 /// Add the default port to `HOST[:PORT]`, if it has none. `None` if the text is malformed.
-pub(crate) fn with_port(address: &str) -> Option<String> {
+pub fn with_port(address: &str) -> Option<String> {
     let is_host =
         |host: &str| !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-:[]".contains(c));
     match address.rsplit_once(':') {
@@ -107,7 +108,7 @@ struct Kept {
 
 /// The invitations that this node has made.
 #[derive(Default)]
-pub(crate) struct Invitations {
+pub struct Invitations {
     /// When the present minute began, and the number of wrong secrets since then.
     wrong: Mutex<Option<(Instant, u32)>>,
 }
@@ -122,15 +123,15 @@ fn now() -> u64 {
 
 impl Invitations {
     /// Create an invitation.
-    pub(crate) fn make(
+    pub fn make(
         &self,
         ledger: &Ledger,
         keys: &PeerKeys,
         address: String,
         (guest, wallet): (Guest, bool),
     ) -> Result<Invitation> {
-        let secret =
-            crate::random::bytes::<16>().map_err(|e| Error::io(Kind::Internal, "cannot make an invitation", &e))?;
+        let secret = wizefs_api::random::bytes::<16>()
+            .map_err(|e| Error::io(Kind::Internal, "cannot make an invitation", &e))?;
         let kept =
             Kept { until: now() + GOOD_FOR.as_secs(), used_by: None, wallet, roaming: guest == Guest::RoamingNode };
         self.keep(ledger, row(guest, &secret), &kept)?;
@@ -149,17 +150,17 @@ impl Invitations {
     }
 
     /// Whether the invited machine never gets a vote.
-    pub(crate) fn is_for_wallet(&self, ledger: &Ledger, secret: &[u8; 16]) -> Result<bool> {
+    pub fn is_for_wallet(&self, ledger: &Ledger, secret: &[u8; 16]) -> Result<bool> {
         Ok(Invitations::kept(ledger, &row(Guest::Node, secret))?.is_some_and(|kept| kept.wallet))
     }
 
-    pub(crate) fn is_for_roaming(&self, ledger: &Ledger, secret: &[u8; 16]) -> Result<bool> {
+    pub fn is_for_roaming(&self, ledger: &Ledger, secret: &[u8; 16]) -> Result<bool> {
         Ok(Invitations::kept(ledger, &row(Guest::Node, secret))?.is_some_and(|kept| kept.roaming))
     }
 
     /// Check whether the machine with this key may join. It may use the same invitation again, but no other machine
     /// may.
-    pub(crate) fn admit(&self, ledger: &Ledger, guest: Guest, secret: &[u8; 16], key: &[u8; 32]) -> Result<()> {
+    pub fn admit(&self, ledger: &Ledger, guest: Guest, secret: &[u8; 16], key: &[u8; 32]) -> Result<()> {
         let mut wrong = self.wrong.lock();
         let (since, count) =
             wrong.filter(|(since, _)| since.elapsed() < Duration::from_secs(60)).unwrap_or((Instant::now(), 0));
@@ -167,7 +168,7 @@ impl Invitations {
             return Err(Error::new(Kind::Overloaded, "too many wrong invitations: try again in a minute"));
         }
         let kept = Invitations::kept(ledger, &row(guest, secret))?;
-        let key = crate::api::hex(key);
+        let key = api::hex(key);
         match kept {
             Some(kept) if kept.until >= now() && kept.used_by.as_ref().is_none_or(|used| *used == key) => {
                 self.keep(ledger, row(guest, secret), &Kept { used_by: Some(key), ..kept })
@@ -185,8 +186,8 @@ impl Invitations {
     }
 
     /// End an invitation that this key has used.
-    pub(crate) fn withdraw(&self, ledger: &Ledger, guest: Guest, secret: &[u8; 16], key: &[u8; 32]) -> Result<()> {
-        let (row, key) = (row(guest, secret), crate::api::hex(key));
+    pub fn withdraw(&self, ledger: &Ledger, guest: Guest, secret: &[u8; 16], key: &[u8; 32]) -> Result<()> {
+        let (row, key) = (row(guest, secret), api::hex(key));
         match Invitations::kept(ledger, &row)? {
             Some(kept) if kept.used_by == Some(key) => ledger.write_local(&[(row, None)]).map_err(failed),
             _ => Ok(()),

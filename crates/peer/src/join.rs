@@ -1,17 +1,12 @@
 //! Makes this machine a node of an existing chain. It becomes a node only after it has received the whole chain. If
 //! this is interrupted, the same command can be run again.
 
-use super::connection::{Sender, Traffic, connect};
-use super::discovery::address_row;
-use super::keys::Expected;
-use super::link::{ask, read, send};
-use super::names::Names;
-use super::{Invitation, PROTOCOL, PeerKeys, failed, rejoin};
-use crate::config::Config;
-use crate::error::{Error, Kind, Result};
-use crate::registry::Registry;
-use crate::root::{Root, make_folder};
-use crate::wallets;
+use crate::connection::{Sender, Traffic, connect};
+use crate::discovery::address_row;
+use crate::keys::Expected;
+use crate::link::{ask, read, send};
+use crate::names::Names;
+use crate::{Invitation, PROTOCOL, PeerKeys, failed, rejoin};
 use axum::http::Method;
 use http_body_util::BodyExt;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
@@ -23,7 +18,12 @@ use std::net::SocketAddr;
 use std::ops::ControlFlow;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_cluster::unpack_blocks;
+use wizefs_datadir::config::Config;
+use wizefs_datadir::registry::Registry;
+use wizefs_datadir::root::{Root, make_folder};
+use wizefs_datadir::wallets;
 use wizefs_ledger::stake::records;
 use wizefs_ledger::{
     Arrival, Block, Label, Ledger, LedgerError, LogKey, OpenOptions, RULES, Standing, Wallet, fsck_dir,
@@ -37,21 +37,21 @@ const FINISH: &str =
 
 /// What a new machine sends about itself with each request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Asking {
-    pub(crate) protocol: u32,
-    pub(crate) rules: u32,
+pub struct Asking {
+    pub protocol: u32,
+    pub rules: u32,
     /// Version of wizefs, for error messages.
-    pub(crate) program: String,
+    pub program: String,
     /// Secret of the invitation.
-    pub(crate) secret: [u8; 16],
+    pub secret: [u8; 16],
     /// The name that it asks for.
-    pub(crate) name: String,
+    pub name: String,
     /// Public key of its wallet, in hex.
-    pub(crate) wallet: String,
+    pub wallet: String,
     /// Its cosigner key.
-    pub(crate) cosigner: [u8; 32],
+    pub cosigner: [u8; 32],
     /// Its future port for other nodes.
-    pub(crate) port: u16,
+    pub port: u16,
 }
 
 impl Asking {
@@ -71,49 +71,49 @@ impl Asking {
 
 /// The answer to [`Asking`].
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Admitted {
+pub struct Admitted {
     /// Number of the new node, once it is on the chain.
-    pub(crate) number: u64,
+    pub number: u64,
     /// Name of the new node.
-    pub(crate) name: String,
+    pub name: String,
     /// Name of the inviting node.
-    pub(crate) host: String,
+    pub host: String,
     /// Height of the last block.
-    pub(crate) height: u64,
+    pub height: u64,
     /// Port of the new node.
-    pub(crate) port: u16,
+    pub port: u16,
     /// Addresses of the nodes, by number.
-    pub(crate) addresses: BTreeMap<u64, SocketAddr>,
+    pub addresses: BTreeMap<u64, SocketAddr>,
     /// Number of the inviting node.
-    pub(crate) host_number: u64,
+    pub host_number: u64,
     /// Seed of the log key, once the new node is on the chain.
-    pub(crate) log_key: Option<[u8; 32]>,
+    pub log_key: Option<[u8; 32]>,
 }
 
 /// The result of joining.
 #[derive(Debug, Clone)]
-pub(crate) struct Joined {
+pub struct Joined {
     /// Name of this machine on the chain.
-    pub(crate) name: String,
+    pub name: String,
     /// Name of the inviting node.
-    pub(crate) host: String,
+    pub host: String,
     /// Height of the last block here.
-    pub(crate) height: u64,
+    pub height: u64,
     /// The number of its blocks that the chain has given up.
-    pub(crate) lost_blocks: u64,
+    pub lost_blocks: u64,
 }
 
 /// How a machine joins.
 #[derive(Debug, Clone)]
-pub(crate) struct Joining {
+pub struct Joining {
     /// The name that it asks for.
-    pub(crate) name: Label,
+    pub name: Label,
     /// Where it will listen for the other nodes.
-    pub(crate) listen: SocketAddr,
+    pub listen: SocketAddr,
     /// It was a node of this chain before, and may have buckets.
-    pub(crate) again: bool,
+    pub again: bool,
     /// The root may still be a node of another chain, and one that joins again gets a new wallet.
-    pub(crate) force: bool,
+    pub force: bool,
 }
 
 /// Make this root a node of another machine's chain. The caller must hold the root's lock. `bytes` is called with the
@@ -122,12 +122,7 @@ pub(crate) struct Joining {
 /// # Errors
 /// [`Kind::ConfigChange`] if the root has buckets, unless it joins again; [`Kind::Unreachable`]; [`Kind::Unauthorised`] for an invalid
 /// invitation.
-pub(crate) async fn join(
-    config: &Config,
-    invitation: &Invitation,
-    joining: &Joining,
-    bytes: &dyn Fn(u64),
-) -> Result<Joined> {
+pub async fn join(config: &Config, invitation: &Invitation, joining: &Joining, bytes: &dyn Fn(u64)) -> Result<Joined> {
     if invitation.is_for_shard {
         return Err(Error::new(Kind::Usage, "this invitation is for a shard, which keeps its own history"));
     }
@@ -190,7 +185,7 @@ pub(crate) async fn join(
         lost_blocks = rejoin::carry_over(&root, &arrived, was_node)?;
     } else if was_node && was_listed || has_weight {
         // The new ledger lacks the votes of this key, so it abstains as a copied root does.
-        arrived.write_local(&[super::root_marker::row_of_copy()]).and_then(|()| arrived.sync()).map_err(failed)?;
+        arrived.write_local(&[crate::root_marker::row_of_copy()]).and_then(|()| arrived.sync()).map_err(failed)?;
     }
     let is_staked = arrived.is_staked();
     drop(arrived);
@@ -262,7 +257,7 @@ fn unfinished(error: &Error) -> Error {
 ///
 /// # Errors
 /// As [`join`].
-pub(crate) async fn greet(root: &Root, invitation: &Invitation, joining: &Joining) -> Result<String> {
+pub async fn greet(root: &Root, invitation: &Invitation, joining: &Joining) -> Result<String> {
     let wallet = wallet_at(&root.wallets().join(wallets::DEFAULT))?;
     let keys = if joining.again { rejoin::new_keys(root)?.1 } else { PeerKeys::of(root)? };
     let asking = Asking::new(invitation, joining, &wallet, &keys);
@@ -277,7 +272,7 @@ fn refuse_buckets(root: &Root) -> Result<()> {
 }
 
 /// Refuse to replace the chain of a root that has buckets with these names.
-pub(crate) fn expect_no_buckets(root: &Root, names: &[String]) -> Result<()> {
+pub fn expect_no_buckets(root: &Root, names: &[String]) -> Result<()> {
     if names.is_empty() {
         return Ok(());
     }
@@ -290,10 +285,10 @@ pub(crate) fn expect_no_buckets(root: &Root, names: &[String]) -> Result<()> {
 }
 
 /// Refuse to replace the ledger that has the index of an offsite store.
-pub(crate) fn expect_no_store(root: &Root) -> Result<()> {
+pub fn expect_no_store(root: &Root) -> Result<()> {
     let error = Error::new(Kind::ConfigChange, "this root has an offsite store, whose history joining would replace");
     let hint = "wizefs offsite remove, and add a store at a new address afterwards";
-    if crate::offsite::settings::is_set(root) { Err(error.hint(hint)) } else { Ok(()) }
+    if wizefs_stores::settings::is_set(root) { Err(error.hint(hint)) } else { Ok(()) }
 }
 
 /// A chain that cannot be opened is no reason to refuse, because joining replaces it.
@@ -302,7 +297,7 @@ fn refuse_anchors(root: &Root) -> Result<()> {
 }
 
 /// Refuse to replace a main chain or a shard that no other machine has.
-pub(crate) fn expect_no_anchors(ledger: &Ledger) -> Result<()> {
+pub fn expect_no_anchors(ledger: &Ledger) -> Result<()> {
     let (text, end) = if ledger.standing() != Standing::Alone {
         return Ok(());
     } else if ledger.value(records::MAIN).map_err(failed)?.is_some() {

@@ -1,8 +1,6 @@
 //! The keys by which nodes recognize one another, and TLS with these keys. They are raw public keys (RFC 7250), so
 //! nothing expires, and no certificate authority is needed. The chain lists the key of each node.
 
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
 use sha2::{Digest, Sha256};
 use std::path::Path;
 use std::sync::Arc;
@@ -20,6 +18,8 @@ use tokio_rustls::rustls::{
     ClientConfig, DigitallySignedStruct, DistinguishedName, Error as TlsError, ServerConfig, SignatureScheme,
 };
 use tokio_rustls::{TlsAcceptor, TlsConnector};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::Root;
 use wizefs_ledger::LogKey;
 
 /// DER prefix of an Ed25519 public key (RFC 8410).
@@ -65,7 +65,7 @@ impl PeerKeys {
     /// Load the keys from this file, or create it if it is missing.
     pub(super) fn at(path: &Path) -> Result<PeerKeys> {
         let seed = match path.exists() {
-            true => LogKey::load(path).map_err(crate::wallets::failed)?,
+            true => LogKey::load(path).map_err(wizefs_datadir::wallets::failed)?,
             false => {
                 let made = LogKey::generate().and_then(|key| key.save(path).map(|()| key));
                 made.map_err(|e| Error::new(Kind::ConfigSave, format!("cannot make the node's key: {e}")))?
@@ -96,7 +96,7 @@ impl PeerKeys {
     /// # Errors
     /// [`Kind::Internal`] if the keys cannot be used for TLS.
     pub fn acceptor(&self) -> Result<TlsAcceptor> {
-        let provider = crate::web::tls_provider();
+        let provider = wizefs_web::tls_provider();
         let anybody = Arc::new(Pinned { expected: None, provider: Arc::clone(&provider) });
         let config =
             ServerConfig::builder_with_provider(provider).with_protocol_versions(&[&TLS13]).map_err(unusable)?;
@@ -111,7 +111,7 @@ impl PeerKeys {
     /// # Errors
     /// [`Kind::Internal`] if the keys cannot be used for TLS.
     pub fn connector(&self, expected: Expected) -> Result<TlsConnector> {
-        let provider = crate::web::tls_provider();
+        let provider = wizefs_web::tls_provider();
         let pinned = Arc::new(Pinned { expected: Some(expected), provider: Arc::clone(&provider) });
         let config =
             ClientConfig::builder_with_provider(provider).with_protocol_versions(&[&TLS13]).map_err(unusable)?;
@@ -127,7 +127,7 @@ fn unusable(error: TlsError) -> Error {
 }
 
 /// Get the Ed25519 key from what TLS calls a certificate.
-pub(crate) fn key_in(certificate: &CertificateDer<'_>) -> Option<[u8; 32]> {
+pub fn key_in(certificate: &CertificateDer<'_>) -> Option<[u8; 32]> {
     certificate.strip_prefix(&PUBLIC)?.try_into().ok()
 }
 

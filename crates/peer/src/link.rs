@@ -1,14 +1,11 @@
 //! Connections to other nodes. Each node has one for messages and one for files, which are opened when they are needed.
 
-use super::connection::{Sender, Shared, Traffic};
-use super::discovery::{Candidates, unknown_address};
-use super::fitness::{Fitness, Impairment};
-use super::instances::Instances;
-use super::names::Names;
-use super::{PROTOCOL, PeerKeys, Version, expect_supported};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
+use crate::connection::{Sender, Shared, Traffic};
+use crate::discovery::{Candidates, unknown_address};
+use crate::fitness::{Fitness, Impairment};
+use crate::instances::Instances;
+use crate::names::Names;
+use crate::{PROTOCOL, PeerKeys, Version, expect_supported};
 use axum::body::Body;
 use axum::http::{Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Limited};
@@ -22,7 +19,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_cluster::{LongestLog, Message, PeerError, Peers, Reply};
+use wizefs_datadir::root::Root;
 use wizefs_ledger::{BucketId, Ledger, RULES};
 
 /// Timeout for an answer to a message between voters, and to a machine that joins. It is long, because a node that is far
@@ -40,11 +40,11 @@ const DOUBT: Duration = Duration::from_secs(600);
 const CLOCK_OFF: Duration = Duration::from_secs(1);
 
 /// The copies on a node, by bucket id, each with the position in the log up to which it is complete.
-pub(crate) type CopyPositions = BTreeMap<String, Option<u64>>;
+pub type CopyPositions = BTreeMap<String, Option<u64>>;
 
 /// Why a request that changes something has no answer.
 #[derive(Debug)]
-pub(crate) enum Undelivered {
+pub enum Undelivered {
     /// It has not left this node.
     NotSent(Error),
     /// It has left, and the other node may have carried it out.
@@ -142,14 +142,14 @@ pub(super) struct Link {
 }
 
 /// The connections to all other nodes.
-pub(crate) struct Links {
+pub struct Links {
     root: Root,
     /// Loaded on first use, because a node that is alone has no keys.
     keys: Mutex<Option<Arc<PeerKeys>>>,
     pub(super) ledger: Arc<Ledger>,
     pub(super) links: Mutex<BTreeMap<u64, Arc<Link>>>,
     pub(super) names: Names,
-    pub(super) successors: super::successors::Successors,
+    pub(super) successors: crate::successors::Successors,
     /// Where this node listens for the others.
     listen: Mutex<Option<SocketAddr>>,
     /// Number of bytes of files that arrived from other nodes.
@@ -159,18 +159,18 @@ pub(crate) struct Links {
     /// Set if this root was replaced by an old copy: its height when that was noticed. Then this node neither votes nor confirms blocks.
     pub(super) set_back_at: Mutex<Option<u64>>,
     /// Whether this node does not use its vote under stake, because it was set back.
-    pub(crate) abstains: AtomicBool,
+    pub abstains: AtomicBool,
     /// Whether the consensus of this node cannot write, as when its disk hangs.
-    pub(crate) has_trouble: AtomicBool,
+    pub has_trouble: AtomicBool,
     /// The key and the number of the node that has last sent entries of raft's log.
-    pub(crate) last_master: Mutex<Option<([u8; 32], u64)>>,
+    pub last_master: Mutex<Option<([u8; 32], u64)>>,
     /// Set while this node votes although it was set back, because the others have no majority without it.
     pub(super) longest_log: Mutex<Option<LongestLog>>,
 }
 
 impl Links {
     /// Create the connections, with the addresses that were known when the node last ran.
-    pub(crate) fn new(root: Root, ledger: Arc<Ledger>) -> Arc<Links> {
+    pub fn new(root: Root, ledger: Arc<Ledger>) -> Arc<Links> {
         let links = Arc::new(Links {
             root,
             keys: Mutex::default(),
@@ -195,7 +195,7 @@ impl Links {
     ///
     /// # Errors
     /// They cannot be read or made.
-    pub(crate) fn keys(&self) -> Result<Arc<PeerKeys>> {
+    pub fn keys(&self) -> Result<Arc<PeerKeys>> {
         let mut keys = self.keys.lock();
         if let Some(keys) = &*keys {
             return Ok(Arc::clone(keys));
@@ -204,7 +204,7 @@ impl Links {
     }
 
     /// Set where this node listens for the others.
-    pub(crate) fn set_listen(&self, address: SocketAddr) {
+    pub fn set_listen(&self, address: SocketAddr) {
         *self.listen.lock() = Some(address);
     }
 
@@ -214,7 +214,7 @@ impl Links {
     }
 
     /// Get the number of bytes of files that have arrived since the node started.
-    pub(crate) fn received(&self) -> u64 {
+    pub fn received(&self) -> u64 {
         self.received.load(Ordering::Relaxed)
     }
 
@@ -223,38 +223,38 @@ impl Links {
     }
 
     /// Wait until a further request of a node may be served, so that it cannot take all threads of this one.
-    pub(crate) async fn wait_for_turn(&self, number: u64) -> Option<OwnedSemaphorePermit> {
+    pub async fn wait_for_turn(&self, number: u64) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.link(number).serving.0).acquire_owned().await.ok()
     }
 
     /// Whether a node answered lately, and the height that it last reported.
-    pub(crate) fn heard(&self, number: u64) -> (bool, Option<u64>) {
+    pub fn heard(&self, number: u64) -> (bool, Option<u64>) {
         let link = self.link(number);
         let is_reachable = link.heard.lock().is_some_and(|heard| heard.elapsed() < LATELY);
         (is_reachable, *link.height.lock())
     }
 
-    pub(crate) fn fitness(&self, number: u64) -> Fitness {
+    pub fn fitness(&self, number: u64) -> Fitness {
         *self.link(number).fitness.lock()
     }
 
     /// Get the newest rules that the program of a node knows, as it last reported; 0 if it has not reported any.
-    pub(crate) fn rules_of(&self, number: u64) -> u32 {
+    pub fn rules_of(&self, number: u64) -> u32 {
         *self.link(number).rules.lock()
     }
 
     /// Note that a node was silent, or sent wrong bytes, when it was asked for a file.
-    pub(crate) fn doubt(&self, number: u64) {
+    pub fn doubt(&self, number: u64) {
         *self.link(number).doubted.lock() = Some(Instant::now());
     }
 
     /// Whether a node recently did not send a file that it was asked for.
-    pub(crate) fn is_doubted(&self, number: u64) -> bool {
+    pub fn is_doubted(&self, number: u64) -> bool {
         self.link(number).doubted.lock().is_some_and(|since| since.elapsed() < DOUBT)
     }
 
     /// Describe this node to the one with this number.
-    pub(crate) fn version(&self, to: u64) -> Version {
+    pub fn version(&self, to: u64) -> Version {
         let listen = *self.listen.lock();
         let shared = self.heard(to).1.unwrap_or(u64::MAX).min(self.ledger.synced_height());
         Version {
@@ -289,7 +289,7 @@ impl Links {
     }
 
     /// Check and save what another node reported about itself. `address` is where it listens, if that is known.
-    pub(crate) fn meet(&self, number: u64, address: Option<SocketAddr>, version: &Version) -> Result<()> {
+    pub fn meet(&self, number: u64, address: Option<SocketAddr>, version: &Version) -> Result<()> {
         let refuse = |text: String| Err(Error::new(Kind::Refused, text));
         if version.protocol != PROTOCOL {
             return refuse(format!(
@@ -337,7 +337,7 @@ impl Links {
     }
 
     /// Ask a node for its version, which shows that it is reachable. If it is not at its address, search for it.
-    pub(crate) async fn greet(self: &Arc<Links>, number: u64) -> Result<()> {
+    pub async fn greet(self: &Arc<Links>, number: u64) -> Result<()> {
         if let Some(mut sender) = self.link(number).messages.get() {
             return self.introduce(number, &mut sender).await;
         }
@@ -393,7 +393,7 @@ impl Links {
     }
 
     /// Send the request of a client to another node.
-    pub(crate) async fn forward(
+    pub async fn forward(
         self: &Arc<Links>,
         node: u64,
         request: Request<Body>,
@@ -407,7 +407,7 @@ impl Links {
     }
 
     /// Ask another node to remove this one from the chain. The inner result is its answer.
-    pub(crate) async fn leave(self: &Arc<Links>, node: u64) -> Result<Result<()>, Undelivered> {
+    pub async fn leave(self: &Arc<Links>, node: u64) -> Result<Result<()>, Undelivered> {
         let mut sender = self.sender(node).await.map_err(Undelivered::NotSent)?;
         match send(&mut sender, Method::POST, "/peer/leave", Vec::new()).await {
             Err(error) if error.kind == Kind::Unreachable => Err(Undelivered::AnswerLost),
@@ -416,26 +416,26 @@ impl Links {
     }
 
     /// Ask another node what would be lost without it. It first waits for the copies of its buckets.
-    pub(crate) async fn stranded<T: serde::de::DeserializeOwned>(self: &Arc<Links>, node: u64) -> Result<T> {
+    pub async fn stranded<T: serde::de::DeserializeOwned>(self: &Arc<Links>, node: u64) -> Result<T> {
         let reply = read(send(&mut self.sender(node).await?, Method::GET, "/peer/stranded", Vec::new()).await?).await?;
         serde_json::from_slice(&reply).map_err(|e| Error::new(Kind::Failed, e.to_string()))
     }
 
     /// Ask another node for a new number, because this one was set back.
-    pub(crate) async fn renumber(self: &Arc<Links>, node: u64) -> Result<()> {
+    pub async fn renumber(self: &Arc<Links>, node: u64) -> Result<()> {
         let mut sender = self.sender(node).await?;
         read(send(&mut sender, Method::POST, "/peer/renumber", Vec::new()).await?).await.map(drop)
     }
 
     /// Ask another node to cosign a checkpoint. Returns the line to add.
-    pub(crate) async fn cosign(self: &Arc<Links>, node: u64, note: String) -> Result<String> {
+    pub async fn cosign(self: &Arc<Links>, node: u64, note: String) -> Result<String> {
         let mut sender = self.sender(node).await?;
         let line = look_up(&mut sender, Method::POST, "/peer/cosign", note.into_bytes()).await?;
         String::from_utf8(line).map_err(|_| Error::new(Kind::Failed, "a cosignature is not text"))
     }
 
     /// Ask another node up to which position in the log it has all files of a bucket. `None` while some are missing.
-    pub(crate) async fn copied(self: &Arc<Links>, node: u64, bucket: &BucketId) -> Result<Option<u64>> {
+    pub async fn copied(self: &Arc<Links>, node: u64, bucket: &BucketId) -> Result<Option<u64>> {
         let mut sender = self.sender(node).await?;
         self.expect_same_history(node)?;
         let reply = look_up(&mut sender, Method::GET, &format!("/peer/copied/{bucket}"), Vec::new()).await?;
@@ -443,13 +443,13 @@ impl Links {
     }
 
     /// Ask another node to keep a copy of a bucket.
-    pub(crate) async fn ask_to_copy(self: &Arc<Links>, node: u64, bucket: &BucketId) -> Result<()> {
+    pub async fn ask_to_copy(self: &Arc<Links>, node: u64, bucket: &BucketId) -> Result<()> {
         let mut sender = self.sender(node).await?;
         look_up(&mut sender, Method::POST, &format!("/peer/copied/{bucket}"), Vec::new()).await.map(drop)
     }
 
     /// Ask another node which copies it has: for each, what [`Links::copied`] returns.
-    pub(crate) async fn copies(self: &Arc<Links>, node: u64) -> Result<CopyPositions> {
+    pub async fn copies(self: &Arc<Links>, node: u64) -> Result<CopyPositions> {
         let mut sender = self.sender(node).await?;
         self.expect_same_history(node)?;
         let reply = look_up(&mut sender, Method::GET, "/peer/copies", Vec::new()).await?;
@@ -495,7 +495,7 @@ fn now_us() -> u64 {
 }
 
 /// Implements [`Peers`] with these connections.
-pub(crate) struct Ways(pub(crate) Arc<Links>);
+pub struct Ways(pub Arc<Links>);
 
 impl Peers for Ways {
     fn ask(

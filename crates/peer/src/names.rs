@@ -1,12 +1,12 @@
 //! The host names and addresses that people gave for the nodes. Nodes tell them to one another, and look them up again when a node
 //! does not answer at its last address.
 
-use super::{failed, with_port};
-use crate::api::hex;
-use crate::error::{Error, Kind, Result};
+use crate::{failed, with_port};
 use parking_lot::Mutex;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::hex;
 use wizefs_ledger::Ledger;
 
 pub(super) const ROW: &[u8] = b"peer/names";

@@ -88,8 +88,8 @@ impl Window {
     }
 }
 
-/// A TCP connection whose writes can be limited by a [`Window`].
-pub(crate) struct Paced {
+/// A TCP connection whose writes can be limited by a `Window`.
+pub struct Paced {
     stream: TcpStream,
     window: Option<Window>,
     pause: Option<Pin<Box<Sleep>>>,
@@ -97,11 +97,11 @@ pub(crate) struct Paced {
 
 impl Paced {
     /// Wrap a connection, without a limit.
-    pub(crate) fn new(stream: TcpStream) -> Paced {
+    pub fn new(stream: TcpStream) -> Paced {
         Paced { stream, window: None, pause: None }
     }
 
-    pub(crate) fn start_pacing(&mut self) {
+    pub fn start_pacing(&mut self) {
         self.window = Some(Window::new());
     }
 }

@@ -3,14 +3,14 @@
 //! The machine gets new keys, because it has forgotten its votes. It keeps its wallet, and so stays the home
 //! and the reader of its buckets.
 
-use super::given_up::{Fork, to_compare};
-use super::{PeerKeys, failed};
-use crate::error::{Error, Kind, Result};
-use crate::registry::Registry;
-use crate::root::Root;
-use crate::root::rows::Base;
-use crate::wallets;
+use crate::given_up::{Fork, to_compare};
+use crate::{PeerKeys, failed};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::registry::Registry;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::root::rows::Base;
+use wizefs_datadir::wallets;
 use wizefs_ledger::{BucketId, Ledger, LogKey, OpenOptions, PublicKey, Wallet};
 
 /// Files for the new keys until the chain has arrived.
@@ -19,7 +19,7 @@ const NODE: &str = ".again-node.key";
 
 /// Load the new keys, or create them if they are missing. An interrupted attempt continues with the same ones.
 pub(super) fn new_keys(root: &Root) -> Result<(Wallet, PeerKeys)> {
-    Ok((super::join::wallet_at(&root.wallets().join(WALLET))?, PeerKeys::at(&root.wallets().join(NODE))?))
+    Ok((crate::join::wallet_at(&root.wallets().join(WALLET))?, PeerKeys::at(&root.wallets().join(NODE))?))
 }
 
 /// Open a ledger with the keys that the root has had so far. `None` if they or the ledger are missing or damaged, which is a reason
@@ -35,7 +35,7 @@ pub(super) fn sound_ledger(root: &Root) -> Option<Ledger> {
 }
 
 /// The name that this machine has on its chain, if it has one.
-pub(crate) fn former_name(root: &Root) -> Option<wizefs_ledger::Label> {
+pub fn former_name(root: &Root) -> Option<wizefs_ledger::Label> {
     let ledger = open_as_before(root, &root.ledger())?;
     Some(ledger.nodes()?.of(ledger.own().public())?.name.clone())
 }

@@ -3,12 +3,12 @@
 //! Beside the ledger is a file. The ledger knows its inode and time of birth, which a copied file does not have. Each start makes
 //! the file again, so that a program that restores only changed files replaces it, too.
 
-use super::failed;
-use crate::atomic_file::Replacement;
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
+use crate::failed;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::atomic_file::Replacement;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::Ledger;
 
 /// The private row with the identities of the file before and after the last start.
@@ -43,7 +43,7 @@ fn cannot(root: &Root, error: &std::io::Error) -> Error {
 ///
 /// # Errors
 /// The ledger or the file cannot be read.
-pub(crate) fn is_copied(root: &Root, ledger: &Ledger) -> Result<bool> {
+pub fn is_copied(root: &Root, ledger: &Ledger) -> Result<bool> {
     let known = ledger.local(ROW).map_err(failed)?;
     let found = identity(&path(root)).map_err(|e| cannot(root, &e))?;
     let is_known = |known: &[u8]| known.chunks(24).any(|known| found.is_some_and(|found| known == found));
@@ -54,7 +54,7 @@ pub(crate) fn is_copied(root: &Root, ledger: &Ledger) -> Result<bool> {
 ///
 /// # Errors
 /// The disk is full, or cannot be written.
-pub(crate) fn renew(root: &Root, ledger: &Ledger) -> Result<()> {
+pub fn renew(root: &Root, ledger: &Ledger) -> Result<()> {
     let path = path(root);
     let new = path.with_extension("new");
     let replacement = Replacement::write(&new, TEXT.as_bytes(), 0o600).map_err(|e| cannot(root, &e))?;
@@ -66,11 +66,11 @@ pub(crate) fn renew(root: &Root, ledger: &Ledger) -> Result<()> {
 }
 
 /// The row with which a ledger counts as a copy, whatever file is beside it.
-pub(crate) fn row_of_copy() -> wizefs_ledger::Row {
+pub fn row_of_copy() -> wizefs_ledger::Row {
     (ROW.to_vec(), Some(Vec::new()))
 }
 
 /// Forget the file, because this node is alone. Then a copy of its root does no harm.
-pub(crate) fn forget(ledger: &Ledger) -> Result<()> {
+pub fn forget(ledger: &Ledger) -> Result<()> {
     ledger.write_local(&[(ROW.to_vec(), None)]).map_err(failed)
 }

@@ -1,9 +1,7 @@
 //! Carries the packets of the voting by stake. A node keeps one request open to each other one, whose body is a stream of packets.
 //! Large blocks have a second one, on the connection for files, so that votes overtake them.
 
-use super::Links;
-use super::Traffic;
-use crate::error::{Error, Kind, Result};
+use crate::{Links, Traffic};
 use axum::body::{Body, Bytes};
 use axum::http::Request;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
@@ -17,19 +15,20 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
 use tokio_util::codec::LengthDelimitedCodec;
 use tokio_util::io::StreamReader;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_cluster::stake::{MAX_PACKET, Packet};
 
 /// The route that takes the packets.
-pub(crate) const VOTES_ROUTE: &str = "/peer/vote";
+pub const VOTES_ROUTE: &str = "/peer/vote";
 /// The most bytes that wait for one node. The oldest packets give way, because the engine repeats what is still needed.
 const MAX_QUEUED: usize = 8 << 20;
 /// The query of the request for large blocks.
-pub(crate) const BULK_QUERY: &str = "bulk";
+pub const BULK_QUERY: &str = "bulk";
 /// Pause after a node was not reached.
 const RETRY: Duration = Duration::from_millis(200);
 
 /// The packets in the body of a request, each with its size. The stream ends at the first one that is malformed or too long.
-pub(crate) fn packets_in(body: Body) -> impl Stream<Item = (Packet, usize)> + Unpin {
+pub fn packets_in(body: Body) -> impl Stream<Item = (Packet, usize)> + Unpin {
     let reader = StreamReader::new(body.into_data_stream().map_err(std::io::Error::other));
     let frames = LengthDelimitedCodec::builder().max_frame_length(MAX_PACKET).new_read(reader);
     frames.scan((), |(), frame| {
@@ -68,7 +67,7 @@ impl Queue {
 }
 
 /// Sends packets without waiting, so that a slow node delays no other one. Dropping it ends its requests.
-pub(crate) struct Outbox {
+pub struct Outbox {
     links: Arc<Links>,
     runtime: Handle,
     /// Gets the number of a node that cannot be reached.
@@ -78,11 +77,11 @@ pub(crate) struct Outbox {
 }
 
 impl Outbox {
-    pub(crate) fn new(links: Arc<Links>, runtime: Handle, note_down: impl Fn(u64) + Send + Sync + 'static) -> Outbox {
+    pub fn new(links: Arc<Links>, runtime: Handle, note_down: impl Fn(u64) + Send + Sync + 'static) -> Outbox {
         Outbox { links, runtime, note_down: Arc::new(note_down), queues: BTreeMap::new(), tasks: JoinSet::new() }
     }
 
-    pub(crate) fn send(&mut self, to: &[u64], packet: &Packet) {
+    pub fn send(&mut self, to: &[u64], packet: &Packet) {
         let bytes = packet.to_bytes();
         let frame = Bytes::from([&(bytes.len() as u32).to_be_bytes()[..], &bytes].concat());
         let traffic = if packet.is_bulk() { Traffic::Files } else { Traffic::Messages };

@@ -1,13 +1,13 @@
 //! Which nodes may take part in votes: not one of which two copies run, and not one that was set back to an old copy of its root.
 
-use super::Links;
-use super::link::{Link, look_up};
-use crate::error::{Error, Kind, Result};
+use crate::Links;
+use crate::link::{Link, look_up};
 use axum::http::Method;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_cluster::{LongestLog, Message, Position};
 
 /// Rows with the highest block that each node ever reported.
@@ -19,13 +19,13 @@ fn height_key(number: u64) -> Vec<u8> {
 
 /// How far a node has come. A node that was set back asks all others for this.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Progress {
+pub struct Progress {
     /// Height of its last block.
-    pub(crate) height: u64,
+    pub height: u64,
     /// The highest block that any node ever reported to it.
-    pub(crate) highest: u64,
-    pub(crate) is_set_back: bool,
-    pub(crate) position: Position,
+    pub highest: u64,
+    pub is_set_back: bool,
+    pub position: Position,
 }
 
 /// A request for votes by a node that was set back.
@@ -64,7 +64,7 @@ impl Link {
 
 impl Links {
     /// Get the highest block that a node ever reported.
-    pub(crate) fn highest(&self, number: u64) -> u64 {
+    pub fn highest(&self, number: u64) -> u64 {
         let link = self.link(number);
         let mut highest = link.highest.lock();
         if *highest == 0 {
@@ -93,16 +93,16 @@ impl Links {
     }
 
     /// Whether this root was replaced by an old copy.
-    pub(crate) fn is_set_back(&self) -> bool {
+    pub fn is_set_back(&self) -> bool {
         self.set_back_at().is_some()
     }
 
     /// The height of the last block when that was noticed. Later ones may be fetched before the node acts on it.
-    pub(crate) fn set_back_at(&self) -> Option<u64> {
+    pub fn set_back_at(&self) -> Option<u64> {
         *self.set_back_at.lock()
     }
 
-    pub(crate) fn set_back(&self, is_set_back: bool) {
+    pub fn set_back(&self, is_set_back: bool) {
         let height = self.ledger.tip().header.height;
         let mut noticed_at = self.set_back_at.lock();
         *noticed_at = is_set_back.then(|| noticed_at.unwrap_or(height));
@@ -123,32 +123,32 @@ impl Links {
     }
 
     /// Whether this node votes although it was set back.
-    pub(crate) fn is_returning(&self) -> bool {
+    pub fn is_returning(&self) -> bool {
         self.longest_log.lock().is_some()
     }
 
     /// Let this node vote although it was set back, or end that.
-    pub(crate) fn set_returning(&self, longest_log: Option<LongestLog>) {
+    pub fn set_returning(&self, longest_log: Option<LongestLog>) {
         *self.longest_log.lock() = longest_log;
     }
 
     /// Say how far this node has come.
-    pub(crate) fn own_progress(&self, number: u64) -> Result<Progress> {
-        let position = Position::of(number, &self.ledger).map_err(super::failed)?;
+    pub fn own_progress(&self, number: u64) -> Result<Progress> {
+        let position = Position::of(number, &self.ledger).map_err(crate::failed)?;
         let nodes = self.ledger.nodes().unwrap_or_default();
         let highest = (1..=nodes.last).map(|number| self.highest(number)).max().unwrap_or_default();
         Ok(Progress { height: self.ledger.tip().header.height, highest, is_set_back: self.is_set_back(), position })
     }
 
     /// Ask another node how far it has come.
-    pub(crate) async fn progress(self: &Arc<Links>, node: u64) -> Result<Progress> {
+    pub async fn progress(self: &Arc<Links>, node: u64) -> Result<Progress> {
         self.expect_single(node)?;
         let reply = look_up(&mut self.sender(node).await?, Method::GET, "/peer/progress", Vec::new()).await?;
         serde_json::from_slice(&reply).map_err(|e| Error::new(Kind::Failed, e.to_string()))
     }
 
     /// Whether another node reported that its root was replaced by an old copy.
-    pub(crate) fn has_no_voice(&self, number: u64) -> bool {
+    pub fn has_no_voice(&self, number: u64) -> bool {
         self.link(number).is_set_back.load(Ordering::Acquire)
     }
 
@@ -156,7 +156,7 @@ impl Links {
     ///
     /// # Errors
     /// [`Kind::Refused`].
-    pub(crate) fn expect_voice(&self, message: &Message) -> Result<()> {
+    pub fn expect_voice(&self, message: &Message) -> Result<()> {
         match (*self.longest_log.lock(), message) {
             (Some(longest), Message::Vote(request)) if !longest.admits(request) => return Err(shorter_log()),
             (Some(_), _) => return Ok(()),
@@ -186,7 +186,7 @@ impl Links {
     ///
     /// # Errors
     /// [`Kind::Refused`].
-    pub(crate) fn expect_single(&self, number: u64) -> Result<()> {
+    pub fn expect_single(&self, number: u64) -> Result<()> {
         if !self.link(number).instances.lock().are_two(Instant::now()) {
             return Ok(());
         }
@@ -198,7 +198,7 @@ impl Links {
     ///
     /// # Errors
     /// [`Kind::Busy`].
-    pub(crate) fn expect_one_process(&self, number: u64) -> Result<()> {
+    pub fn expect_one_process(&self, number: u64) -> Result<()> {
         match self.link(number).instances.lock().count(Instant::now()) {
             0 | 1 => Ok(()),
             _ => Err(Error::new(Kind::Busy, "another process with the key of this node was heard just now")),

@@ -1,26 +1,97 @@
 //! Fetches a content from the nodes that have it. Of a large one, only the parts are sent that are neither holes nor here already.
 
-use super::Copies;
-use crate::error::{Error, Kind, Result};
-use crate::node::cluster::Cluster;
-use crate::peer::copying::{GROUP_BYTES, Outline, Source};
-use crate::peer::{Arriving, Holder, Wanted};
-use crate::terminal::size;
+pub(crate) mod fetching;
+pub(crate) mod holdings;
+mod versions;
+
+use crate::agreement::Agreement;
+use crate::local_copies::LocalCopies;
+use crate::readers::Readers;
 use blake3::hazmat::HasherExt;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
 use std::ops::Range;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::size;
+use wizefs_datadir::root::Root;
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{FsError, sparse};
-use wizefs_ledger::{Bucket, NodeRecord, TreePath};
+use wizefs_ledger::{Bucket, BucketId, Ledger, NodeRecord, TreePath};
+use wizefs_peer::copying::{GROUP_BYTES, Outline, Source};
+use wizefs_peer::{Arriving, Holder, Wanted};
+use wizefs_runner::Runner;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::holds::Holds;
+use wizefs_storage::members::Members;
+use wizefs_storage::repositories::Repositories;
+use wizefs_storage::services::Storage;
 
 /// A content below this size is fetched whole, into memory.
 pub(super) const SMALL_BYTES: u64 = 256 << 10;
 /// Even a home that gets its files back leaves this much of its disk free. With half of it, the ledger would accept only removals.
 const LEAST_MARGIN_BYTES: u64 = 32 << 20;
+
+/// Fetches contents and versions from other machines.
+pub struct Downloads {
+    root: Root,
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    members: Arc<Members>,
+    agreement: Arc<Agreement>,
+    catalog: Arc<Catalog>,
+    holds: Arc<Holds>,
+    repositories: Arc<Repositories>,
+    buckets: Arc<OpenBuckets>,
+    readers: Arc<Readers>,
+    local_copies: Arc<LocalCopies>,
+    /// The buckets whose missing versions are to be fetched, and whether their packs are checked first.
+    pub(crate) fetching: Mutex<BTreeMap<BucketId, bool>>,
+}
+
+impl Downloads {
+    pub(crate) fn new(
+        storage: &Storage,
+        agreement: &Arc<Agreement>,
+        readers: &Arc<Readers>,
+        local_copies: &Arc<LocalCopies>,
+    ) -> Arc<Downloads> {
+        Arc::new(Downloads {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            members: Arc::clone(&storage.members),
+            agreement: Arc::clone(agreement),
+            catalog: Arc::clone(&storage.catalog),
+            holds: Arc::clone(&storage.holds),
+            repositories: Arc::clone(&storage.repositories),
+            buckets: Arc::clone(&storage.buckets),
+            readers: Arc::clone(readers),
+            local_copies: Arc::clone(local_copies),
+            fetching: Mutex::default(),
+        })
+    }
+
+    /// The nodes to ask for files: first those that are reachable and sent what they were asked for, and of these the home.
+    pub(super) fn sources(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
+        let (links, mut others) = (self.agreement.links(), self.members.others());
+        if self.catalog.is_copy(&bucket.id)? {
+            // A machine that is gone would cost seconds for each file, and a copy tries again anyway.
+            others.retain(|node| links.heard(node.number).0);
+        }
+        others.sort_by_key(|node| {
+            let is_bad = !links.heard(node.number).0 || links.is_doubted(node.number);
+            (is_bad, node.wallet != bucket.record.owner, node.number)
+        });
+        Ok(others)
+    }
+}
 
 /// The free space of the disk of a copy.
 pub(super) struct Room<'a> {
@@ -41,8 +112,8 @@ impl Drop for Taken<'_> {
 }
 
 impl<'a> Room<'a> {
-    pub(super) fn new(copies: &Copies<'_>, bucket: &Bucket, folder: &'a Path) -> Room<'a> {
-        Room { folder, is_guest: bucket.record.owner != *copies.node.wallet.public(), taken: AtomicU64::new(0) }
+    pub(super) fn new(ledger: &Ledger, bucket: &Bucket, folder: &'a Path) -> Room<'a> {
+        Room { folder, is_guest: bucket.record.owner != *ledger.own().public(), taken: AtomicU64::new(0) }
     }
 
     /// # Errors
@@ -75,7 +146,7 @@ impl<'a> Room<'a> {
 
 /// A content that a path of a copy needs.
 pub(super) struct Download<'a> {
-    pub(super) copies: &'a Copies<'a>,
+    pub(super) downloads: &'a Downloads,
     pub(super) bucket: &'a Bucket,
     pub(super) path: &'a TreePath,
     pub(super) wanted: Wanted,
@@ -92,10 +163,16 @@ impl<'a> Download<'a> {
     }
 
     fn arriving(&self, ranges: Vec<Range<u64>>) -> Result<Arriving<'a>> {
-        let nodes = self.copies.sources(self.bucket)?.into_iter();
+        let nodes = self.downloads.sources(self.bucket)?.into_iter();
         let holders = nodes.map(|node| Holder { number: node.number, name: node.name.to_string() }).collect();
-        let runtime = Cluster::of(self.copies.node).runtime()?;
-        Ok(Arriving::new(self.copies.links(), runtime, (&self.bucket.id, self.path), (self.wanted, ranges), holders))
+        let runtime = self.downloads.agreement.runtime()?;
+        Ok(Arriving::new(
+            self.downloads.agreement.links(),
+            runtime,
+            (&self.bucket.id, self.path),
+            (self.wanted, ranges),
+            holders,
+        ))
     }
 
     /// Fetch the content into memory.
@@ -120,7 +197,7 @@ impl<'a> Download<'a> {
     /// As [`Download::large`], into an open file.
     pub(super) fn assemble(&self, part: &File, old: Option<&File>, room: &Room<'_>) -> Result<u64> {
         let kept_bytes = part.metadata().map_err(failed)?.blocks() * 512;
-        if self.copies.node.ledger.has_strangers() {
+        if self.downloads.ledger.has_strangers() {
             // Holes cost their sender nothing, but they are hashed here.
             room.check(self.wanted.size.saturating_sub(kept_bytes), self.wanted.size)?;
         }
@@ -135,7 +212,7 @@ impl<'a> Download<'a> {
         let missing = assembly.reuse(&outline.hashes).map_err(failed)?;
         let mut arriving = self.arriving(intersection(&missing, &data))?;
         while let Some((at, piece)) = arriving.next_piece().map_err(|_| arriving.why())? {
-            if self.copies.node.is_stopping() {
+            if self.downloads.runner.is_stopping() {
                 return Err(Error::new(Kind::Stopping, "the node is stopping"));
             }
             // Other programs may fill the disk in the meantime.
@@ -147,30 +224,14 @@ impl<'a> Download<'a> {
 
     /// Get the outline from the first node that has the content.
     fn outline(&self, with_hashes: bool) -> Result<(u64, Outline)> {
-        let runtime = Cluster::of(self.copies.node).runtime()?;
-        for node in self.copies.sources(self.bucket)? {
-            let source = Source { links: self.copies.links(), node: node.number, bucket: &self.bucket.id };
+        let runtime = self.downloads.agreement.runtime()?;
+        for node in self.downloads.sources(self.bucket)? {
+            let source = Source { links: self.downloads.agreement.links(), node: node.number, bucket: &self.bucket.id };
             if let Ok(outline) = runtime.block_on(source.outline(self.path, self.wanted, with_hashes)) {
                 return Ok((node.number, outline));
             }
         }
         Err(Error::new(Kind::Unreachable, "no node that has the file is reachable").without_hint())
-    }
-}
-
-impl Copies<'_> {
-    /// The nodes to ask for files: first those that are reachable and sent what they were asked for, and of these the home.
-    pub(super) fn sources(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
-        let (links, mut others) = (self.links(), Cluster::of(self.node).others());
-        if self.is_copy(&bucket.id)? {
-            // A machine that is gone would cost seconds for each file, and a copy tries again anyway.
-            others.retain(|node| links.heard(node.number).0);
-        }
-        others.sort_by_key(|node| {
-            let is_bad = !links.heard(node.number).0 || links.is_doubted(node.number);
-            (is_bad, node.wallet != bucket.record.owner, node.number)
-        });
-        Ok(others)
     }
 }
 

@@ -1,70 +1,105 @@
 //! The machines that have the files of a bucket: how many must have them, and which have them now.
 
-use super::Copies;
-use super::mirror::bucket_path;
-use super::waiting::{POLL_INTERVAL, TIMEOUT, Watch};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::cluster::Cluster;
-use crate::node::copies::Readers;
-use crate::peer::copying::{Lack, Lacking};
-use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
-use wizefs_ledger::{Bucket, BucketId, Draft, Hash, NodeRecord, Nodes, Role, Statement, TreePath};
+pub(crate) mod health;
+mod holdings;
+pub(crate) mod lacking;
+mod list;
+mod serve;
+pub(crate) mod succession;
+mod survey;
+pub(crate) mod waiting;
 
-/// Number of machines that have the files of a bucket, unless its owner chose another one. Each mount on another machine adds
-/// one.
-const COPIES: u8 = 3;
+use crate::agreement::Agreement;
+use crate::downloads::Downloads;
+use crate::local_copies::LocalCopies;
+use crate::peers::Peers;
+use crate::readers::Readers;
+use parking_lot::Mutex;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use waiting::{POLL_INTERVAL, TIMEOUT, Watch};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_datadir::root::Root;
+use wizefs_ledger::{Bucket, BucketId, Draft, Ledger, NodeRecord, Statement, TreePath};
+use wizefs_peer::copying::{Lack, Lacking};
+use wizefs_runner::Runner;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::ledger_paths::bucket_path;
+use wizefs_storage::members::Members;
+use wizefs_storage::repositories::Repositories;
+use wizefs_storage::services::Storage;
+
 /// How long to wait for a machine that is not reachable.
 const AWAY_TIMEOUT: Duration = Duration::from_secs(10);
 
-impl Copies<'_> {
-    /// Get the nodes that must have a copy of a bucket by its number of copies.
-    pub(super) fn chosen(&self, nodes: &Nodes, bucket: &Bucket) -> Result<Vec<u64>> {
-        let others = nodes.list.iter().filter(|node| node.role == Role::Miner && node.wallet != bucket.record.owner);
-        let mut others: Vec<u64> = others.map(|node| node.number).collect();
-        let roaming = self.node.ledger.roaming()?;
-        // The order differs between buckets, but is the same on all nodes.
-        others.sort_by_key(|number| (roaming.contains(number), Hash::of(&[&bucket.id.0, &number.to_be_bytes()])));
-        others.truncate(usize::from(self.stated_copies(bucket)?.saturating_sub(1)));
-        Ok(others)
-    }
+/// Finds out which machines have the files and versions of a bucket, and answers their questions.
+pub struct Holders {
+    root: Root,
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    members: Arc<Members>,
+    agreement: Arc<Agreement>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    repositories: Arc<Repositories>,
+    buckets: Arc<OpenBuckets>,
+    readers: Arc<Readers>,
+    local_copies: Arc<LocalCopies>,
+    downloads: Arc<Downloads>,
+    /// Which machines had which buckets when they were last asked.
+    survey: Mutex<survey::Survey>,
+    /// The buckets that this machine is about to give up. `None` stands for all.
+    withdrawals: Mutex<Vec<Option<BucketId>>>,
+}
 
-    fn stated_copies(&self, bucket: &Bucket) -> Result<u8> {
-        Ok(self.node.ledger.copies(&bucket.id)?.unwrap_or(COPIES))
-    }
-
-    pub(super) fn is_private(&self, bucket: &Bucket) -> Result<bool> {
-        Readers::of(self.node).is_private(&bucket.id)
-    }
-
-    /// Get the nodes that must have a copy of a bucket. Of a private one, these are its readers.
-    pub(super) fn holders(&self, nodes: &Nodes, bucket: &Bucket) -> Result<Vec<u64>> {
-        match self.is_private(bucket)? {
-            true => Ok(Readers::of(self.node).all(nodes, bucket)?.iter().map(|node| node.number).collect()),
-            false => self.chosen(nodes, bucket),
-        }
+impl Holders {
+    pub(crate) fn new(storage: &Storage, peers: &Peers) -> Arc<Holders> {
+        Arc::new(Holders {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            members: Arc::clone(&storage.members),
+            agreement: Arc::clone(&peers.agreement),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            repositories: Arc::clone(&storage.repositories),
+            buckets: Arc::clone(&storage.buckets),
+            readers: Arc::clone(&peers.readers),
+            local_copies: Arc::clone(&peers.local_copies),
+            downloads: Arc::clone(&peers.downloads),
+            survey: Mutex::default(),
+            withdrawals: Mutex::default(),
+        })
     }
 
     /// Get the number of machines that must have the files of a bucket.
     fn copies_wanted(&self, bucket: &Bucket) -> Result<u8> {
-        if self.is_private(bucket)? {
-            return Ok(self.holders(&self.node.ledger.nodes().unwrap_or_default(), bucket)?.len() as u8 + 1);
+        if self.readers.is_private_bucket(bucket)? {
+            return Ok(self.readers.holders(&self.ledger.nodes().unwrap_or_default(), bucket)?.len() as u8 + 1);
         }
-        self.stated_copies(bucket)
+        self.readers.stated_copies(bucket)
     }
 
-    /// As [`Copies::machines_of`], with those that follow the bucket although they need not.
-    pub(in crate::node) fn machines_with_files(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
-        if self.is_private(bucket)? { self.machines_of(bucket) } else { self.machines_with_any_files(bucket) }
+    /// As [`Holders::machines_of`], with those that follow the bucket although they need not.
+    pub(crate) fn machines_with_files(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
+        if self.readers.is_private_bucket(bucket)? {
+            self.machines_of(bucket)
+        } else {
+            self.machines_with_any_files(bucket)
+        }
     }
 
-    /// As [`Copies::machines_with_files`], with the former readers that have kept their copies.
-    pub(in crate::node) fn machines_with_any_files(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
+    /// As `Holders::machines_with_files`, with the former readers that have kept their copies.
+    pub fn machines_with_any_files(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
         let expected = self.machines_of(bucket)?;
-        let mut nodes = self.node.ledger.nodes().unwrap_or_default();
-        if expected.len() == nodes.list.len() || !Cluster::of(self.node).has_others() {
+        let mut nodes = self.ledger.nodes().unwrap_or_default();
+        if expected.len() == nodes.list.len() || !self.members.has_others() {
             return Ok(expected);
         }
 
@@ -76,16 +111,10 @@ impl Copies<'_> {
         Ok(nodes.list)
     }
 
-    /// Get the bucket that has this name on the chain.
-    pub(crate) fn known(&self, name: &BucketName) -> Result<Bucket> {
-        let known = self.node.ledger.bucket_named(name.as_str())?;
-        known.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")))
-    }
-
     /// Get the home of a bucket, and the machines that must have a copy.
     fn machines_of(&self, bucket: &Bucket) -> Result<Vec<NodeRecord>> {
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
-        let numbers = self.holders(&nodes, bucket)?;
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        let numbers = self.readers.holders(&nodes, bucket)?;
         let is_one = |node: &NodeRecord| node.wallet == bucket.record.owner || numbers.contains(&node.number);
         Ok(nodes.list.into_iter().filter(is_one).collect())
     }
@@ -94,8 +123,8 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`].
-    pub(crate) fn copies(&self, name: &BucketName) -> Result<api::Copies> {
-        let bucket = self.known(name)?;
+    pub fn copies(&self, name: &BucketName) -> Result<api::Copies> {
+        let bucket = self.readers.known(name)?;
         let machines = self.machines_with_files(&bucket)?;
         let is_home = |node: &NodeRecord| node.wallet == bucket.record.owner;
         // The home is asked first, because its changes move on into blocks.
@@ -131,12 +160,12 @@ impl Copies<'_> {
     /// Get those of `paths` that the chain has, but this node does not, although it is the home.
     pub(super) fn missing_here<'p>(&self, bucket: &Bucket, paths: impl Iterator<Item = &'p TreePath>) -> Vec<Lack> {
         let is_missing = |path: &TreePath| {
-            let open = self.node.stored_bucket(&BucketName::new(bucket.record.name.as_str())?)?;
+            let open = self.buckets.stored_bucket(&BucketName::new(bucket.record.name.as_str())?)?;
             let (fs, at) = (open.fs()?.stored(), bucket_path(path)?);
             let is_gone = fs.inspect(&at)?.is_none() && !fs.is_undelivered(&at);
-            Ok::<_, Error>(is_gone && self.node.ledger.entry(&bucket.id, path)?.is_some())
+            Ok::<_, Error>(is_gone && self.ledger.entry(&bucket.id, path)?.is_some())
         };
-        let paths: BTreeSet<_> = paths.filter(|_| bucket.record.owner == *self.node.wallet.public()).collect();
+        let paths: BTreeSet<_> = paths.filter(|_| bucket.record.owner == *self.ledger.own().public()).collect();
         let lack = |path: &TreePath| Lack { path: path.clone(), problem: Some("it is missing there".to_owned()) };
         paths.into_iter().filter(|path| is_missing(path).unwrap_or(false)).map(lack).collect()
     }
@@ -145,32 +174,32 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::Refused`] for a copy; [`Kind::Usage`] for 0; [`Kind::NotFinal`].
-    pub(crate) fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::Copies> {
-        let bucket = self.known(name)?;
-        if self.is_private(&bucket)? {
+    pub fn set_copies(&self, name: &BucketName, copies: u8) -> Result<api::Copies> {
+        let bucket = self.readers.known(name)?;
+        if self.readers.is_private_bucket(&bucket)? {
             let error = Error::new(Kind::Refused, format!("only the readers of {name} keep its files"));
             return Err(error.hint(format!("wizefs bucket readers {name} NODE...")));
         }
         if copies == 0 {
             return Err(Error::new(Kind::Usage, "at least one machine has the files of a bucket"));
         }
-        if let Some(home) = Cluster::of(self.node).other_node(&bucket.record.owner) {
+        if let Some(home) = self.members.other_node(&bucket.record.owner) {
             let error = Error::new(Kind::Refused, format!("{name} is a copy: its home is {home}"));
             return Err(error.hint(format!("run it there: wizefs bucket copies {name} {copies}")));
         }
         if copies > 1 {
-            self.node.refuse_readable_copy(name)?;
+            self.catalog.refuse_readable_copy(name)?;
         }
         self.state_copies(bucket.id, copies)?;
-        self.node.seal()?;
+        self.chain.seal()?;
         self.copies(name)
     }
 
     /// State the number of copies. For a new bucket, this comes before the next block, so that no other node begins to copy.
-    pub(in crate::node) fn state_copies(&self, bucket: BucketId, copies: u8) -> Result<()> {
+    pub fn state_copies(&self, bucket: BucketId, copies: u8) -> Result<()> {
         let time_us = api::now_us();
         let statement = Statement::Copies { bucket, copies };
-        Ok(self.node.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop)?)
+        Ok(self.ledger.submit_own(vec![Draft { time_us, statement }], &[]).map(drop)?)
     }
 
     /// Wait until this number of machines have all files that are now in a bucket, or in all buckets of this node. Returns what
@@ -178,22 +207,22 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// [`Kind::Usage`] if fewer machines have copies; [`Kind::NotFinal`] says which ones are away or stuck.
-    pub(crate) fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<Vec<api::NotKept>> {
+    pub fn expect_copies(&self, name: Option<&BucketName>, copies: u8) -> Result<Vec<api::NotKept>> {
         let buckets = match name {
-            Some(name) => vec![self.known(name)?],
+            Some(name) => vec![self.readers.known(name)?],
             None => {
-                let all = self.node.ledger.buckets()?;
-                all.into_iter().filter(|bucket| bucket.record.owner == *self.node.wallet.public()).collect()
+                let all = self.ledger.buckets()?;
+                all.into_iter().filter(|bucket| bucket.record.owner == *self.ledger.own().public()).collect()
             }
         };
-        if buckets.iter().any(|bucket| bucket.record.owner != *self.node.wallet.public()) {
+        if buckets.iter().any(|bucket| bucket.record.owner != *self.ledger.own().public()) {
             // This node may lack the newest changes, for example because its disk is full.
-            Cluster::of(self.node).have_newest()?;
-            let own = Cluster::of(self.node).own_number().unwrap_or_default();
-            buckets.iter().try_for_each(|bucket| Readers::of(self.node).expect_reader(&bucket.id, own))?;
+            self.agreement.have_newest()?;
+            let own = self.members.own_number().unwrap_or_default();
+            buckets.iter().try_for_each(|bucket| self.readers.expect_reader(&bucket.id, own))?;
         }
         self.state_settings()?;
-        self.node.seal_unless_stalled()?;
+        self.chain.seal_unless_stalled()?;
         let positions = buckets.iter().map(|bucket| self.end_with_snapshot(&bucket.id)).collect::<Result<Vec<_>>>()?;
 
         let mut gaps: Vec<api::NotKept> = Vec::new();
@@ -222,7 +251,7 @@ impl Copies<'_> {
         let most = machines.iter().filter(|node| node.wallet != bucket.record.owner).count() + 1;
         if wanted > most {
             let error = Error::new(Kind::Usage, format!("{name} is kept on {most} machines only"));
-            return Err(error.hint(match self.is_private(bucket)? {
+            return Err(error.hint(match self.readers.is_private_bucket(bucket)? {
                 true => format!("wizefs bucket readers {name} NODE..."),
                 false => format!("wizefs bucket copies {name} {copies}, and wizefs invite for more machines"),
             }));
@@ -253,7 +282,7 @@ impl Copies<'_> {
                 let is_open = |node: &NodeRecord| open.iter().any(|(other, ..)| other.number == node.number);
                 return Ok(machines.iter().filter(|node| !is_open(node)).cloned().collect());
             }
-            if self.node.is_stopping() || machines.len() - hopeless.len() < wanted {
+            if self.runner.is_stopping() || machines.len() - hopeless.len() < wanted {
                 let reasons = hopeless.into_iter().collect::<Result<Vec<_>>>()?;
                 let text =
                     [format!("{name} is complete on {complete} of {copies} machines")].into_iter().chain(reasons);

@@ -1,27 +1,90 @@
 //! Moves a bucket to another home.
 
-use super::Copies;
-use super::waiting::{POLL_INTERVAL, TIMEOUT};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::cluster::roles::{Roles, Step};
-use crate::node::cluster::{Cluster, PATIENCE};
-use crate::node::copies::Readers;
-use crate::node::snapshots::Snapshots;
-use crate::node::stake::Requests;
-use crate::peer::copying::Lacking;
-use crate::warning::{self, Warning};
+mod readers;
+
+use crate::agreement::Agreement;
+use crate::copier::Copier;
+use crate::holders::Holders;
+use crate::holders::waiting::{POLL_INTERVAL, TIMEOUT};
+use crate::local_copies::LocalCopies;
+use crate::peers::Peers;
+use crate::readers::Readers;
+use crate::requests::Requests;
+use crate::roles::{Roles, Step};
 use std::collections::btree_map::Entry;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::warning::{self, Warning};
+use wizefs_datadir::root::rows::Base;
 use wizefs_ledger::stake::Request;
-use wizefs_ledger::{Bucket, BucketId, Draft, NodeRecord, Statement};
+use wizefs_ledger::{Bucket, Draft, Ledger, NodeRecord, Statement};
+use wizefs_peer::copying::Lacking;
+use wizefs_runner::Runner;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::chain::consensus::PATIENCE;
+use wizefs_storage::content_source::CopyProgress;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::members::Members;
+use wizefs_storage::services::Storage;
+use wizefs_storage::snapshots::Snapshots;
 
 /// How long a new home may make no progress before it gets a bucket by force.
 const FORCED_TIMEOUT: Duration = Duration::from_secs(5);
 
-impl Copies<'_> {
+/// Moves a bucket to another home, and chooses its readers.
+pub struct Homes {
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    members: Arc<Members>,
+    agreement: Arc<Agreement>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    buckets: Arc<OpenBuckets>,
+    readers: Arc<Readers>,
+    local_copies: Arc<LocalCopies>,
+    files: Arc<Files>,
+    holders: Arc<Holders>,
+    roles: Arc<Roles>,
+    requests: Arc<Requests>,
+    copier: Arc<Copier>,
+}
+
+impl Homes {
+    pub(crate) fn new(
+        storage: &Storage,
+        peers: &Peers,
+        folders: &Folders,
+        holders: &Arc<Holders>,
+        roles: &Arc<Roles>,
+        requests: &Arc<Requests>,
+        copier: &Arc<Copier>,
+    ) -> Arc<Homes> {
+        Arc::new(Homes {
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            members: Arc::clone(&storage.members),
+            agreement: Arc::clone(&peers.agreement),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            buckets: Arc::clone(&storage.buckets),
+            readers: Arc::clone(&peers.readers),
+            local_copies: Arc::clone(&peers.local_copies),
+            files: Arc::clone(&folders.files),
+            holders: Arc::clone(holders),
+            roles: Arc::clone(roles),
+            requests: Arc::clone(requests),
+            copier: Arc::clone(copier),
+        })
+    }
+
     /// Make another node the home of a bucket, on which it is changed. The change is final when this returns. With
     /// `force`, the old home need not be reachable, and the new one may lack files.
     ///
@@ -29,17 +92,11 @@ impl Copies<'_> {
     /// [`Kind::BucketUnknown`]; [`Kind::NotFound`] for the node; [`Kind::AlreadyMounted`]; [`Kind::Busy`] while the new
     /// home lacks files; [`Kind::Refused`] on a node that is not the home, unless `force`; [`Kind::NotFinal`]. An archive
     /// becomes a folder.
-    pub(crate) fn hand(
-        &self,
-        name: &BucketName,
-        node: &str,
-        force: bool,
-        cancel: CancellationToken,
-    ) -> Result<api::Handed> {
+    pub fn hand(&self, name: &BucketName, node: &str, force: bool, cancel: CancellationToken) -> Result<api::Handed> {
         // Without a majority, the statement would stay pending, and take effect at any later time.
-        Cluster::of(self.node).have_newest()?;
-        let id = self.known(name)?.id;
-        match self.state.hands.lock().entry(id) {
+        self.agreement.have_newest()?;
+        let id = self.readers.known(name)?.id;
+        match self.readers.hands.lock().entry(id) {
             Entry::Vacant(free) => free.insert(cancel),
             Entry::Occupied(_) => {
                 return Err(
@@ -49,21 +106,13 @@ impl Copies<'_> {
         };
 
         let reply = self.hand_over(name, node, force);
-        self.state.hands.lock().remove(&id);
+        self.readers.hands.lock().remove(&id);
         reply
     }
 
-    /// End the work for a `hand` whose client has gone.
-    pub(super) fn expect_not_cancelled(&self, id: &BucketId) -> Result<()> {
-        if self.state.hands.lock().get(id).is_some_and(CancellationToken::is_cancelled) {
-            return Err(Error::new(Kind::Busy, "the hand was cancelled"));
-        }
-        Ok(())
-    }
-
     fn hand_over(&self, name: &BucketName, node: &str, force: bool) -> Result<api::Handed> {
-        let bucket = self.known(name)?;
-        let nodes = self.node.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
+        let bucket = self.readers.known(name)?;
+        let nodes = self.ledger.nodes().map(|nodes| nodes.list).unwrap_or_default();
         let new = nodes.iter().find(|known| known.name.as_str() == node).ok_or_else(|| {
             let error = Error::new(Kind::NotFound, format!("the chain has no node {node}"));
             error.hint("wizefs nodes lists them")
@@ -71,26 +120,26 @@ impl Copies<'_> {
         if bucket.record.owner == new.wallet {
             return self.handed(name, new, force);
         }
-        self.node.refuse_private(name)?;
+        self.catalog.refuse_private(name)?;
 
-        let is_own = bucket.record.owner == *self.node.wallet.public();
+        let is_own = bucket.record.owner == *self.ledger.own().public();
         if is_own && !force {
             self.expect_unmounted(name)?;
-            Roles::of(self.node).expect_recorded(&bucket)?;
+            self.roles.expect_recorded(&bucket)?;
         }
-        if self.node.ledger.is_staked() && self.request_hand(&bucket, new, force)? {
+        if self.ledger.is_staked() && self.request_hand(&bucket, new, force)? {
             return self.handed(name, new, true);
         }
 
         let (mut lacking, warning) = if is_own {
-            Readers::of(self.node).admitting(&bucket, new, || {
+            self.readers.admitting(&bucket, new, || {
                 let prepared = self.prepare_hand(name, &bucket, new, force)?;
-                self.expect_not_cancelled(&bucket.id).map(|()| prepared)
+                self.holders.expect_not_cancelled(&bucket.id).map(|()| prepared)
             })?
         } else {
             self.expect_takeover(&bucket, new, force)?;
-            let is_undone = new.wallet != *self.node.wallet.public()
-                && Snapshots::of(self.node, &bucket.id).last_resort()?.is_some();
+            let is_undone = new.wallet != *self.ledger.own().public()
+                && Snapshots::of(&self.ledger, &bucket.id).last_resort()?.is_some();
             (
                 self.fetch_for(&bucket, new)?,
                 Vec::from_iter(is_undone.then(|| warning::returns_to_snapshot(name, &node))),
@@ -99,20 +148,20 @@ impl Copies<'_> {
 
         self.state_hand(name, &bucket, new)?;
         tracing::info!(bucket = %name, %node, force, "handed over");
-        if new.wallet == *self.node.wallet.public() {
-            self.wait_until_writable(name)?;
+        if new.wallet == *self.ledger.own().public() {
+            self.local_copies.wait_until_writable(name)?;
         } else if lacking.count == 0 {
             self.wait_for_new_home(name, new)?;
         }
 
         if lacking.paths.iter().all(|lack| lack.path.is_root())
-            && new.wallet == *self.node.wallet.public()
-            && self.copied(&bucket.id)?.is_some()
+            && new.wallet == *self.ledger.own().public()
+            && self.local_copies.copied(&bucket.id)?.is_some()
         {
             // It may have got its files only as the home.
             lacking = Lacking::default();
         }
-        if let Some(left) = self.state.left_lacking.lock().remove(&bucket.id).filter(|_| lacking.count > 0) {
+        if let Some(left) = self.copier.left_lacking.lock().remove(&bucket.id).filter(|_| lacking.count > 0) {
             lacking = left;
         }
         self.reply(name, new, &lacking, warning)
@@ -126,7 +175,7 @@ impl Copies<'_> {
         new: &NodeRecord,
         force: bool,
     ) -> Result<(Lacking, Vec<Warning>)> {
-        let check = || Roles::of(self.node).check(Step::Hand(bucket, new), force);
+        let check = || self.roles.check(Step::Hand(bucket, new), force);
         if force {
             return Ok((self.fetch_for(bucket, new)?, check()?));
         }
@@ -135,40 +184,38 @@ impl Copies<'_> {
         let warning = check()?;
         // Passing the versions may have taken long.
         self.expect_copied(name, bucket, new)?;
-        self.expect_metadata_kept(bucket, new)?;
+        self.copier.expect_metadata_kept(bucket, new)?;
         Ok((Lacking::default(), warning))
     }
 
     fn state_hand(&self, name: &BucketName, bucket: &Bucket, new: &NodeRecord) -> Result<()> {
-        let _one_at_a_time = self.node.lifecycle.lock();
+        let _one_at_a_time = self.catalog.lifecycle.lock();
         let mut statements = vec![Statement::Hand { bucket: bucket.id, owner: new.wallet }];
-        if bucket.record.owner == *self.node.wallet.public() {
-            if self.node.is_served(name) {
-                self.node.stored_bucket(name)?.fs()?.sync()?;
+        if bucket.record.owner == *self.ledger.own().public() {
+            if self.buckets.is_served(name) {
+                self.buckets.stored_bucket(name)?.fs()?.sync()?;
             } else {
-                self.node.close_bucket(name)?;
+                self.buckets.close_bucket(name)?;
             }
-            self.node.seal()?;
-        } else if new.wallet == *self.node.wallet.public()
-            && !Readers::of(self.node).includes(&bucket.id, new.number)?
-        {
-            statements.extend(Readers::of(self.node).naming_homes(bucket, new)?);
+            self.chain.seal()?;
+        } else if new.wallet == *self.ledger.own().public() && !self.readers.includes(&bucket.id, new.number)? {
+            statements.extend(self.readers.naming_homes(bucket, new)?);
         }
 
         let time_us = api::now_us();
-        self.node.state_all(statements.into_iter().map(|statement| Draft { time_us, statement }).collect())?;
-        self.node.seal()
+        self.chain.state_all(statements.into_iter().map(|statement| Draft { time_us, statement }).collect())?;
+        self.chain.seal()
     }
 
     /// Wait until the new home has the block that makes it the home. Before that, it passes changes on to the old one, which refuses them.
     fn wait_for_new_home(&self, name: &BucketName, new: &NodeRecord) -> Result<()> {
-        let bucket = self.known(name)?;
-        let position = self.end_of(&bucket.id)?;
+        let bucket = self.readers.known(name)?;
+        let position = self.holders.end_of(&bucket.id)?;
         let deadline = Instant::now() + PATIENCE;
 
         // An error ends only the wait, because the handover is final whether or not the new home answers.
-        while let Ok(false) = self.has_all(new, &bucket, position) {
-            if Instant::now() > deadline || self.node.is_stopping() {
+        while let Ok(false) = self.holders.has_all(new, &bucket, position) {
+            if Instant::now() > deadline || self.runner.is_stopping() {
                 break;
             }
             std::thread::sleep(POLL_INTERVAL);
@@ -180,17 +227,18 @@ impl Copies<'_> {
     fn handed(&self, name: &BucketName, new: &NodeRecord, counts: bool) -> Result<api::Handed> {
         let mut lacking = Lacking::default();
         if counts {
-            self.wait_until_writable(name)?;
-            let bucket = self.known(name)?;
-            if new.wallet == *self.node.wallet.public()
-                && !self.is_behind(&bucket.id)?
-                && !self.node.is_encrypted(&bucket.id)?
-                && self.has_files_of(&bucket)
+            self.local_copies.wait_until_writable(name)?;
+            let bucket = self.readers.known(name)?;
+            if new.wallet == *self.ledger.own().public()
+                && !self.catalog.is_behind(&bucket.id)?
+                && !self.catalog.is_encrypted(&bucket.id)?
+                && self.catalog.has_files_of(&bucket)
             {
-                lacking.paths =
-                    self.missing_here(&bucket, self.present_items(&bucket.id)?.iter().map(|item| &item.path));
+                lacking.paths = self
+                    .holders
+                    .missing_here(&bucket, self.holders.present_items(&bucket.id)?.iter().map(|item| &item.path));
                 lacking.count = lacking.paths.len() as u64;
-                lacking.paths.truncate(super::lacking::MOST_NAMED);
+                lacking.paths.truncate(crate::holders::lacking::MOST_NAMED);
             } else {
                 lacking = self.fetch_for(&bucket, new)?;
             }
@@ -205,15 +253,15 @@ impl Copies<'_> {
         lacking: &Lacking,
         mut warnings: Vec<Warning>,
     ) -> Result<api::Handed> {
-        let bucket = self.known(name)?;
+        let bucket = self.readers.known(name)?;
         if bucket.record.owner != new.wallet {
             let error = Error::new(Kind::Busy, format!("another machine has taken {name} over at the same time"));
             return Err(error.hint(format!("wizefs bucket copies {name} shows its home")));
         }
 
         // The others are from the time when this machine got the bucket.
-        let own = self.take_warnings(name);
-        if new.wallet == *self.node.wallet.public() {
+        let own = self.copier.take_warnings(name);
+        if new.wallet == *self.ledger.own().public() {
             warnings.extend(own);
         }
         Ok(api::Handed {
@@ -221,7 +269,7 @@ impl Copies<'_> {
             bucket: name.clone(),
             node: new.name.to_string(),
             missing: lacking.count,
-            lacking: self.lines(&bucket, new, lacking)?,
+            lacking: self.holders.lines(&bucket, new, lacking)?,
             warnings,
         })
     }
@@ -230,16 +278,14 @@ impl Copies<'_> {
     fn expect_takeover(&self, bucket: &Bucket, new: &NodeRecord, force: bool) -> Result<()> {
         let name = &bucket.record.name;
         let node = &new.name;
-        let home = Cluster::of(self.node).other_node(&bucket.record.owner).unwrap_or_default();
+        let home = self.members.other_node(&bucket.record.owner).unwrap_or_default();
         if !force {
             let error = Error::new(Kind::Refused, format!("{name} is changed on {home}"));
             return Err(error.hint(format!(
                 "run this command there; if {home} is gone for good: wizefs hand {name} {node} --force"
             )));
         }
-        if self.node.ledger.has_strangers()
-            && self.node.ledger.nodes().unwrap_or_default().of(&bucket.record.owner).is_some()
-        {
+        if self.ledger.has_strangers() && self.ledger.nodes().unwrap_or_default().of(&bucket.record.owner).is_some() {
             let error = Error::new(Kind::Unauthorised, format!("{name} is changed on {home}, which is still a node"));
             return Err(
                 error.hint(format!("if {home} is gone for good, the others first agree to: wizefs leave {home}"))
@@ -247,50 +293,48 @@ impl Copies<'_> {
         }
 
         // A home that has joined again may have another wallet.
-        let was_home = new.wallet == *self.node.wallet.public()
-            && matches!(self.base(&bucket.id)?, Some(crate::root::rows::Base::Home(_)));
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
-        let is_orphan =
-            nodes.of(&bucket.record.owner).is_none() && Readers::of(self.node).all(&nodes, bucket)?.is_empty();
-        if was_home || is_orphan && !self.node.ledger.has_strangers() {
+        let was_home =
+            new.wallet == *self.ledger.own().public() && matches!(self.catalog.base(&bucket.id)?, Some(Base::Home(_)));
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        let is_orphan = nodes.of(&bucket.record.owner).is_none() && self.readers.all(&nodes, bucket)?.is_empty();
+        if was_home || is_orphan && !self.ledger.has_strangers() {
             return Ok(());
         }
-        Readers::of(self.node).expect_reader(&bucket.id, new.number).map_err(|error| {
+        self.readers.expect_reader(&bucket.id, new.number).map_err(|error| {
             error.hint(format!("hand it to one of wizefs bucket readers {name}, or let its home join again"))
         })
     }
 
     /// Get the agreements that a change of the home needs under stake. Returns whether the bucket is handed over already.
     fn request_hand(&self, bucket: &Bucket, new: &NodeRecord, force: bool) -> Result<bool> {
-        let requests = Requests::of(self.node);
         let request = Request::Hand { bucket: bucket.id, owner: new.wallet };
-        match self.node.ledger.nodes().unwrap_or_default().of(&bucket.record.owner) {
-            Some(home) if home.wallet == *self.node.wallet.public() => {
-                if !requests.make(request.clone())?.request.waiting.is_empty() {
-                    requests.make_instead(request, "; then run this command again")?;
+        match self.ledger.nodes().unwrap_or_default().of(&bucket.record.owner) {
+            Some(home) if home.wallet == *self.ledger.own().public() => {
+                if !self.requests.make(request.clone())?.request.waiting.is_empty() {
+                    self.requests.make_instead(request, "; then run this command again")?;
                 }
                 Ok(false)
             }
-            None if force => requests.make_instead(request, "").map(|()| true),
+            None if force => self.requests.make_instead(request, "").map(|()| true),
             _ => Ok(false),
         }
     }
 
     fn expect_unmounted(&self, name: &BucketName) -> Result<()> {
-        if self.node.mount_state(name).0 == api::MountState::Mounted {
+        if self.buckets.mount_state(name).0 == api::MountState::Mounted {
             let error = Error::new(Kind::AlreadyMounted, format!("{name} is mounted here"));
             return Err(error.hint(format!("wizefs unmount {name}")));
         }
-        self.node.refuse_while_detached(name)
+        self.buckets.refuse_while_detached(name)
     }
 
     /// Wait until the new home has all files of a bucket of this node. The bucket must not be mounted.
     fn expect_copied(&self, name: &BucketName, bucket: &Bucket, new: &NodeRecord) -> Result<()> {
         self.expect_unmounted(name)?;
-        crate::node::snapshots::request(self.node, Some(name));
-        self.node.sync(Some(name), true)?;
+        wizefs_storage::buckets::snapshots::request(&self.buckets, Some(name));
+        self.files.sync(Some(name), true)?;
         let Some(lacking) = self.copy_to(bucket, new, TIMEOUT)? else { return Ok(()) };
-        let text = format!("{name} is not handed over: {}", self.why_stuck(bucket, new, &lacking)?);
+        let text = format!("{name} is not handed over: {}", self.holders.why_stuck(bucket, new, &lacking)?);
         let hint = format!("try again later, or give that up: wizefs hand {name} {} --force", new.name);
         Err(Error::new(Kind::Busy, text).hint(hint))
     }
@@ -299,7 +343,7 @@ impl Copies<'_> {
     /// which, the bucket as a whole is named.
     fn fetch_for(&self, bucket: &Bucket, new: &NodeRecord) -> Result<Lacking> {
         let lacking = self.copy_to(bucket, new, FORCED_TIMEOUT).and_then(|stuck| match stuck {
-            Some(_) => self.ask_lacking(new, &bucket.id, true),
+            Some(_) => self.holders.ask_lacking(new, &bucket.id, true),
             None => Ok(Lacking::default()),
         });
         match lacking {
@@ -313,12 +357,12 @@ impl Copies<'_> {
 
     /// Have a node copy a bucket, and wait for that. Returns what it lacks if it gets stuck.
     fn copy_to(&self, bucket: &Bucket, node: &NodeRecord, timeout: Duration) -> Result<Option<Lacking>> {
-        if node.wallet == *self.node.wallet.public() {
-            self.keep_copy(&bucket.id)?;
-        } else if !self.node.ledger.is_staked() {
+        if node.wallet == *self.ledger.own().public() {
+            self.local_copies.keep_copy(&bucket.id)?;
+        } else if !self.ledger.is_staked() {
             // Under stake, it has begun by itself when it agreed.
-            Cluster::of(self.node).runtime()?.block_on(self.links().ask_to_copy(node.number, &bucket.id))?;
+            self.agreement.runtime()?.block_on(self.agreement.links().ask_to_copy(node.number, &bucket.id))?;
         }
-        self.wait_for_node(node, bucket, timeout)
+        self.holders.wait_for_node(node, bucket, timeout)
     }
 }

@@ -1,45 +1,69 @@
 //! Requests: what no machine decides alone under stake.
 
-use super::wording::{kind_of, text_of};
-use super::{newest_nodes, state};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::cluster::roles::Roles;
-use crate::node::cluster::{Cluster, PATIENCE, SHORT_PATIENCE};
-use crate::node::copies::Copies;
-use crate::node::copies::Readers;
+mod nodes;
+mod wording;
+
+use crate::agreement::{Agreement, newest_nodes};
+use crate::holders::Holders;
+use crate::local_copies::LocalCopies;
+use crate::peers::Peers;
+use crate::readers::{Readers, naming, wallets_of};
+use crate::roles::Roles;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::shard::{ShardOp, ShardStatement};
 use wizefs_ledger::stake::{Action, OpenRequest, Request, StakeOp};
-use wizefs_ledger::{NodeRecord, Nodes, Role, Statement};
+use wizefs_ledger::{Ledger, NodeRecord, Nodes, Role, Statement};
+use wizefs_storage::chain::consensus::{PATIENCE, SHORT_PATIENCE};
+use wizefs_storage::chain::{Chain, state};
+use wizefs_storage::members::Members;
+use wizefs_storage::services::Storage;
+use wording::{kind_of, text_of};
 
 /// The fewest digits by which a request is named.
 const SHORT_ID: usize = 8;
 /// A machine that lacks more blocks than this gets no weight.
 const MAX_BEHIND: u64 = 100;
 
-/// The requests on the chain of a node.
-pub(crate) struct Requests<'a> {
-    node: &'a Node,
+/// Changes the machines and rules of the chain: at once, or under stake by a request that the others agree to.
+pub struct Requests {
+    ledger: Arc<Ledger>,
+    members: Arc<Members>,
+    agreement: Arc<Agreement>,
+    chain: Arc<Chain>,
+    readers: Arc<Readers>,
+    local_copies: Arc<LocalCopies>,
+    holders: Arc<Holders>,
+    roles: Arc<Roles>,
 }
 
-impl<'a> Requests<'a> {
-    pub(crate) fn of(node: &'a Node) -> Requests<'a> {
-        Requests { node }
+impl Requests {
+    pub(crate) fn new(storage: &Storage, peers: &Peers, holders: &Arc<Holders>, roles: &Arc<Roles>) -> Arc<Requests> {
+        Arc::new(Requests {
+            ledger: Arc::clone(&storage.ledger),
+            members: Arc::clone(&storage.members),
+            agreement: Arc::clone(&peers.agreement),
+            chain: Arc::clone(&storage.chain),
+            readers: Arc::clone(&peers.readers),
+            local_copies: Arc::clone(&peers.local_copies),
+            holders: Arc::clone(holders),
+            roles: Arc::clone(roles),
+        })
     }
 
     /// Those to which a machine has agreed, and those that locked coins make.
     fn open(&self) -> Result<Vec<OpenRequest>> {
-        let mut open = self.node.ledger.requests()?;
-        let mut weights = self.node.ledger.requested_weights()?;
+        let mut open = self.ledger.requests()?;
+        let mut weights = self.ledger.requested_weights()?;
         weights.retain(|wanted| open.iter().all(|known| known.id != wanted.id));
         open.append(&mut weights);
         Ok(open)
     }
 
-    pub(crate) fn list(&self) -> Result<api::RequestList> {
-        let (open, nodes) = (self.open()?, self.node.ledger.nodes().unwrap_or_default());
+    pub fn list(&self) -> Result<api::RequestList> {
+        let (open, nodes) = (self.open()?, self.ledger.nodes().unwrap_or_default());
         let requests = open.iter().map(|one| self.line(one, &open, &nodes)).collect::<Result<_>>()?;
         Ok(api::RequestList { v: api::V, requests })
     }
@@ -61,7 +85,7 @@ impl<'a> Requests<'a> {
         Ok(api::RequestLine {
             short_id: id[..(SHORT_ID..id.len()).find(is_unique).unwrap_or(id.len())].to_owned(),
             kind: kind_of(&one.request, nodes).to_owned(),
-            text: text_of(&one.request, nodes, &self.node.ledger)?,
+            text: text_of(&one.request, nodes, &self.ledger)?,
             agreed: names(true),
             waiting: names(false),
             own: self.has_agreed(one),
@@ -70,13 +94,13 @@ impl<'a> Requests<'a> {
     }
 
     fn has_agreed(&self, one: &OpenRequest) -> bool {
-        Cluster::of(self.node).own_number().is_some_and(|own| one.agreed.contains(&own))
+        self.members.own_number().is_some_and(|own| one.agreed.contains(&own))
     }
 
     /// Whether it moves a bucket whose home is still a node. Then only the new home must agree, and only the present one states it.
     pub(super) fn is_stated_by_home(&self, request: &Request, nodes: &Nodes) -> Result<bool> {
         let Request::Hand { bucket, .. } = request else { return Ok(false) };
-        let bucket = self.node.ledger.bucket(bucket)?;
+        let bucket = self.ledger.bucket(bucket)?;
         Ok(bucket.is_some_and(|bucket| nodes.of(&bucket.record.owner).is_some()))
     }
 
@@ -100,18 +124,18 @@ impl<'a> Requests<'a> {
     ///
     /// # Errors
     /// [`Kind::NotFound`]; [`Kind::Refused`] for a weight of a machine that is away or behind; [`Kind::NotFinal`].
-    pub(crate) fn answer(&self, id: &str, yes: bool) -> Result<api::Agreed> {
-        let nodes = newest_nodes(self.node)?;
+    pub fn answer(&self, id: &str, yes: bool) -> Result<api::Agreed> {
+        let nodes = newest_nodes(&self.agreement)?;
         let one = self.find(id)?;
         if self.has_agreed(&one) == yes {
             return self.outcome(one, &nodes);
         }
         let preparation = if yes { self.prepare(&one.request, &nodes)? } else { Vec::new() };
-        let action = self.node.ledger.agreement(one.request.clone(), yes)?;
+        let action = self.ledger.agreement(one.request.clone(), yes)?;
         if !matches!(&action, Action::Agree(agreement) if agreement.id() == one.id) {
             return Err(ended());
         }
-        state(self.node, preparation.into_iter().chain([action.into()]))?;
+        state(&self.chain, preparation.into_iter().chain([action.into()]))?;
         self.outcome(one, &nodes)
     }
 
@@ -119,23 +143,23 @@ impl<'a> Requests<'a> {
     ///
     /// # Errors
     /// [`Kind::Refused`] before the switch; [`Kind::NotFinal`].
-    pub(crate) fn make(&self, request: Request) -> Result<api::Agreed> {
-        let nodes = newest_nodes(self.node)?;
+    pub fn make(&self, request: Request) -> Result<api::Agreed> {
+        let nodes = newest_nodes(&self.agreement)?;
         if !nodes.is_staked() {
             let error = Error::new(Kind::Refused, "the machines do not vote by stake, so nothing needs a request");
             return Err(error.hint("wizefs stake --help says how they begin"));
         }
-        let action = self.node.ledger.agreement(request.clone(), true)?;
+        let action = self.ledger.agreement(request.clone(), true)?;
         let Action::Agree(agreement) = &action else { return Err(ended()) };
         let one = OpenRequest::new(agreement.id(), request);
         if !self.open()?.iter().any(|known| known.id == one.id && self.has_agreed(known)) {
-            state(self.node, [action.into()])?;
+            state(&self.chain, [action.into()])?;
         }
         self.outcome(one, &nodes)
     }
 
     /// As [`Requests::make`], for a command that fails unless the request takes effect at once. `then` says what the user does next.
-    pub(crate) fn make_instead(&self, request: Request, then: &str) -> Result<()> {
+    pub fn make_instead(&self, request: Request, then: &str) -> Result<()> {
         let api::Agreed { request, is_done, .. } = self.make(request)?;
         let api::RequestLine { short_id, text, waiting, .. } = request;
         let error = Error::new(Kind::NotFinal, format!("request {short_id} waits for the others: {text}"));
@@ -149,13 +173,13 @@ impl<'a> Requests<'a> {
             Request::Nodes(after) => {
                 let gains = |node: &&NodeRecord| nodes.get(node.number).map_or(0, |known| known.stake) < node.stake;
                 after.list.iter().filter(gains).try_for_each(|node| self.expect_fit(node))?;
-                Roles::of(self.node).expect_quorum_of(after)?;
+                self.roles.expect_quorum_of(after)?;
                 if !nodes.is_staked() {
-                    return Readers::of(self.node).naming_holders();
+                    return self.naming_holders();
                 }
             }
-            Request::Hand { bucket, owner } if owner == self.node.wallet.public() => {
-                Copies::of(self.node).keep_copy(bucket)?;
+            Request::Hand { bucket, owner } if owner == self.ledger.own().public() => {
+                self.local_copies.keep_copy(bucket)?;
             }
             _ => {}
         }
@@ -164,14 +188,14 @@ impl<'a> Requests<'a> {
 
     /// Refuse a weight for a machine that would not vote, because the chain could stand still then.
     fn expect_fit(&self, node: &NodeRecord) -> Result<()> {
-        if node.wallet == *self.node.wallet.public() {
+        if node.wallet == *self.ledger.own().public() {
             return Ok(());
         }
-        let (cluster, tip) = (Cluster::of(self.node), self.node.ledger.tip().header.height);
-        let greeted = async { tokio::time::timeout(SHORT_PATIENCE, cluster.links().greet(node.number)).await };
-        let why = match (cluster.runtime()?.block_on(greeted), cluster.links().heard(node.number).1) {
+        let tip = self.ledger.tip().header.height;
+        let greeted = async { tokio::time::timeout(SHORT_PATIENCE, self.agreement.links().greet(node.number)).await };
+        let why = match (self.agreement.runtime()?.block_on(greeted), self.agreement.links().heard(node.number).1) {
             (Ok(Ok(())), Some(height)) if height.saturating_add(MAX_BEHIND) < tip => "is behind",
-            (Ok(Ok(())), _) if cluster.links().has_no_voice(node.number) => "was set back",
+            (Ok(Ok(())), _) if self.agreement.links().has_no_voice(node.number) => "was set back",
             (Ok(Ok(())), _) => return Ok(()),
             _ => "is away",
         };
@@ -184,11 +208,11 @@ impl<'a> Requests<'a> {
         let mut open = self.open()?;
         match open.iter().find(|known| known.id == one.id) {
             Some(known) => one = known.clone(),
-            None => one.agreed.retain(|number| Some(*number) != Cluster::of(self.node).own_number()),
+            None => one.agreed.retain(|number| Some(*number) != self.members.own_number()),
         }
         let line = self.line(&one, &open, nodes)?;
         if self.is_ready(&one, nodes)? {
-            match state(self.node, [one.request.clone().into()]) {
+            match state(&self.chain, [one.request.clone().into()]) {
                 // Another node may have stated it.
                 Err(error) if error.kind == Kind::Refused && self.has_effect(&one.request)? => {}
                 stated => stated?,
@@ -196,7 +220,7 @@ impl<'a> Requests<'a> {
             open = self.open()?;
         }
         let is_done = open.iter().all(|known| known.id != one.id) && self.has_effect(&one.request)?;
-        if !is_done && self.node.ledger.nodes().as_ref() != Some(nodes) {
+        if !is_done && self.ledger.nodes().as_ref() != Some(nodes) {
             return Err(ended());
         }
         if is_done && !nodes.is_staked() {
@@ -211,13 +235,13 @@ impl<'a> Requests<'a> {
             Request::Hand { owner, .. } => nodes.of(owner).is_some_and(|new| one.agreed.contains(&new.number)),
             _ => true,
         };
-        let is_miner = nodes.of(self.node.wallet.public()).is_some_and(|own| own.role == Role::Miner);
+        let is_miner = nodes.of(self.ledger.own().public()).is_some_and(|own| own.role == Role::Miner);
         Ok(one.is_decided && has_new_home && is_miner && !self.is_stated_by_home(&one.request, nodes)?)
     }
 
     /// Whether the chain is as a request wants it.
     fn has_effect(&self, request: &Request) -> Result<bool> {
-        let ledger = &self.node.ledger;
+        let ledger = &self.ledger;
         let has_effect = match request {
             Request::Nodes(wanted) => Ok(ledger.nodes().as_ref() == Some(wanted)),
             Request::Hand { bucket, owner } => {
@@ -242,9 +266,22 @@ impl<'a> Requests<'a> {
     /// Wait a moment for the first block with a certificate, because no proof has the stake line before.
     fn wait_for_first_vote(&self) {
         let until = Instant::now() + PATIENCE;
-        while !self.node.ledger.tip().header.is_staked() && Instant::now() < until {
+        while !self.ledger.tip().header.is_staked() && Instant::now() < until {
             std::thread::sleep(Duration::from_millis(20));
         }
+    }
+
+    /// The statements that name, for each bucket of this node, the machines that have its files or must have them.
+    fn naming_holders(&self) -> Result<Vec<Statement>> {
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        let mut statements = Vec::new();
+        for line in self.holders.copy_list()?.buckets.iter().filter(|line| !line.copies.is_empty()) {
+            let bucket = self.readers.known(&line.bucket)?;
+            if bucket.record.owner == *self.ledger.own().public() && !self.readers.is_private(&bucket.id)? {
+                statements.push(naming(&bucket.id, wallets_of(&nodes, line.copies.iter().map(|copy| &copy.node))?));
+            }
+        }
+        Ok(statements)
     }
 }
 

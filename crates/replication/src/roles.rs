@@ -2,62 +2,76 @@
 //! lost.
 //!
 //! `check` runs before each step that could lose a quorum or a last copy. It asks the others through `copies::holdings` which
-//! versions they have. `join` has no node, and checks in `src/peer/join.rs`.
+//! versions they have. `join` has no node, and checks in `crates/peer/src/join.rs`.
 
 mod aftermath;
+pub(crate) mod edits;
 mod quorum;
 mod stranded;
 
-use crate::error::{Error, Kind, Result, listed};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::versions::Holds;
-use crate::warning::{self, Warning};
+use crate::agreement::Agreement;
+use crate::downloads::Downloads;
+use crate::holders::Holders;
+use crate::local_copies::LocalCopies;
+use crate::peers::Peers;
+use crate::readers::Readers;
 use serde::{Deserialize, Serialize};
-use wizefs_ledger::{Bucket, BucketId, NodeRecord};
+use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::warning::{self, Warning};
+use wizefs_datadir::root::Root;
+use wizefs_ledger::{Bucket, BucketId, Ledger, NodeRecord};
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::holds::Holds;
+use wizefs_storage::members::Members;
+use wizefs_storage::repositories::Repositories;
+use wizefs_storage::services::Storage;
 
-#[derive(Clone, Copy)]
-pub(crate) enum Step<'a> {
-    /// This machine gives a bucket to another home.
-    Hand(&'a Bucket, &'a NodeRecord),
-    /// This machine or another one leaves the chain.
-    Leave(&'a NodeRecord),
-    GiveUpVote,
-    Recover,
-    /// A bucket is deleted, or versions of it are erased.
-    Erase(&'a BucketId),
-    DropCopy(&'a Bucket),
+/// Checks what would be lost before a machine changes its role or gives up data.
+pub struct Roles {
+    root: Root,
+    ledger: Arc<Ledger>,
+    members: Arc<Members>,
+    agreement: Arc<Agreement>,
+    catalog: Arc<Catalog>,
+    holds: Arc<Holds>,
+    repositories: Arc<Repositories>,
+    buckets: Arc<OpenBuckets>,
+    readers: Arc<Readers>,
+    local_copies: Arc<LocalCopies>,
+    downloads: Arc<Downloads>,
+    files: Arc<Files>,
+    holders: Arc<Holders>,
 }
 
-/// Something that a step would lose.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Risk {
-    what: String,
-    /// What to do first.
-    remedy: String,
-}
-
-#[derive(Default)]
-struct Findings {
-    risks: Vec<Risk>,
-    /// What the user must know, but cannot avoid.
-    warnings: Vec<Warning>,
-}
-
-pub(crate) struct Roles<'a> {
-    node: &'a Node,
-}
-
-impl<'a> Roles<'a> {
-    pub(crate) fn of(node: &'a Node) -> Roles<'a> {
-        Roles { node }
+impl Roles {
+    pub(crate) fn new(storage: &Storage, peers: &Peers, folders: &Folders, holders: &Arc<Holders>) -> Arc<Roles> {
+        Arc::new(Roles {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            members: Arc::clone(&storage.members),
+            agreement: Arc::clone(&peers.agreement),
+            catalog: Arc::clone(&storage.catalog),
+            holds: Arc::clone(&storage.holds),
+            repositories: Arc::clone(&storage.repositories),
+            buckets: Arc::clone(&storage.buckets),
+            readers: Arc::clone(&peers.readers),
+            local_copies: Arc::clone(&peers.local_copies),
+            downloads: Arc::clone(&peers.downloads),
+            files: Arc::clone(&folders.files),
+            holders: Arc::clone(holders),
+        })
     }
 
     /// Check a step. Other machines get the time to fetch what they lack. Returns what the user must know afterwards.
     ///
     /// # Errors
     /// [`Kind::Refused`] for a risk without `force`, and under a hold; [`Kind::NotFinal`] without a quorum.
-    pub(crate) fn check(&self, step: Step<'_>, force: bool) -> Result<Vec<Warning>> {
+    pub fn check(&self, step: Step<'_>, force: bool) -> Result<Vec<Warning>> {
         let mut found = Findings::default();
         self.check_quorum_now(step, force, &mut found)?;
 
@@ -73,7 +87,7 @@ impl<'a> Roles<'a> {
                 self.find_later_blocks(&mut found);
                 self.find_incomplete(&mut found)?;
             }
-            Step::Erase(id) => Holds::of(self.node).refuse(id)?,
+            Step::Erase(id) => self.holds.refuse(id)?,
             Step::DropCopy(bucket) => self.find_lost_with_copy(bucket, &mut found)?,
         }
 
@@ -90,7 +104,7 @@ impl<'a> Roles<'a> {
         if matches!(step, Step::Recover) {
             return Ok(());
         }
-        let Err(error) = Cluster::of(self.node).have_newest() else { return Ok(()) };
+        let Err(error) = self.agreement.have_newest() else { return Ok(()) };
         if !matches!(step, Step::Erase(_) | Step::DropCopy(_)) {
             return Err(error);
         }
@@ -103,4 +117,32 @@ impl<'a> Roles<'a> {
         found.warnings.push(what);
         Ok(())
     }
+}
+
+#[derive(Clone, Copy)]
+pub enum Step<'a> {
+    /// This machine gives a bucket to another home.
+    Hand(&'a Bucket, &'a NodeRecord),
+    /// This machine or another one leaves the chain.
+    Leave(&'a NodeRecord),
+    GiveUpVote,
+    Recover,
+    /// A bucket is deleted, or versions of it are erased.
+    Erase(&'a BucketId),
+    DropCopy(&'a Bucket),
+}
+
+/// Something that a step would lose.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Risk {
+    what: String,
+    /// What to do first.
+    remedy: String,
+}
+
+#[derive(Default)]
+struct Findings {
+    risks: Vec<Risk>,
+    /// What the user must know, but cannot avoid.
+    warnings: Vec<Warning>,
 }

@@ -6,68 +6,59 @@
 //! The sealer, consensus and mail have their own loops, and only report here. The runner, the snapshot schedule and the list of
 //! problems follow the wall clock. A test moves that clock from outside the process, and then calls `run_due` over `node.sock`.
 
+pub mod blocking;
+pub mod parallel;
 mod schedule;
 #[cfg(test)]
 mod tests;
+mod worker;
 
-pub(crate) use schedule::{Pace, backoff};
+pub use schedule::{Pace, backoff};
+pub use worker::Worker;
 
-use crate::api::{ErrorBody, ErrorFields};
-use crate::error::{Error, Kind, Result};
-use crate::problem::Problem;
-use crate::state_file;
 use parking_lot::{Condvar, Mutex};
 use schedule::{Next, Schedule};
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock, Weak};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant, SystemTime};
+use tokio::sync::watch;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::problem::Problem;
+use wizefs_api::{ErrorBody, ErrorFields};
+use wizefs_datadir::state_file;
+use worker::{Bound, Task, guarded};
 
 /// The subject of a worker that has only one.
-pub(crate) const ONLY: &str = "";
+pub const ONLY: &str = "";
 /// A worker is first asked after its usual interval, or after this time.
 const FIRST_POLL: Duration = Duration::from_secs(5);
 /// How long a shutdown waits for runs that have begun. A disk that hangs must not keep the process alive.
 const SHUTDOWN: Duration = Duration::from_secs(10);
 
-/// One kind of background work on a context `C`.
-pub(crate) struct Worker<C> {
-    /// The name of its threads, and its key in the file of failures.
-    pub(crate) name: &'static str,
-    pub(crate) pace: Pace,
-    /// The first and the longest pause after a failure.
-    pub(crate) backoff: fn(&C) -> RangeInclusive<Duration>,
-    /// The subjects that have work at this time. A failure ends when its subject is no longer due.
-    pub(crate) due: fn(&C, u64) -> Result<Vec<String>>,
-    /// Work on one subject. An error of [`Kind::Stopping`], such as [`postponed`], is neither a success nor a failure.
-    pub(crate) run: fn(&C, &str) -> Result<()>,
-    /// Describe the failure of a subject.
-    pub(crate) problem: fn(&str, &Error) -> Problem,
-    /// The last work before the process ends.
-    pub(crate) finish: Option<fn(&C)>,
-}
-
 /// The subjects of a worker that has only one.
-pub(crate) fn only_if(is_due: bool) -> Vec<String> {
+pub fn only_if(is_due: bool) -> Vec<String> {
     if is_due { vec![ONLY.to_owned()] } else { Vec::new() }
 }
 
 /// The result of a run that should be repeated later.
-pub(crate) fn postponed() -> Error {
+pub fn postponed() -> Error {
     Error::new(Kind::Stopping, "the work is postponed")
 }
 
 /// Microseconds since 1970 UTC.
-pub(crate) type Clock = Box<dyn Fn() -> u64 + Send + Sync>;
+pub type Clock = Box<dyn Fn() -> u64 + Send + Sync>;
 
 /// The last errors, by worker and subject.
 type Failures = BTreeMap<String, BTreeMap<String, ErrorFields>>;
 
-pub(crate) struct Runner<C> {
-    context: Weak<C>,
+pub struct Runner {
     shared: Arc<Shared>,
+    /// All workers of the node, whether or not they were started.
+    tasks: Mutex<Vec<Arc<dyn Task>>>,
+    is_stopping: watch::Sender<bool>,
+    since: SystemTime,
 }
 
 struct Shared {
@@ -92,15 +83,15 @@ struct Lane {
     changed: Condvar,
 }
 
-impl<C> Drop for Runner<C> {
+impl Drop for Runner {
     fn drop(&mut self) {
         self.shared.stop();
     }
 }
 
-impl<C: Send + Sync + 'static> Runner<C> {
+impl Runner {
     /// A runner without workers. `file` keeps the failures over a restart.
-    pub(crate) fn new(context: Weak<C>, clock: Clock, file: PathBuf) -> Runner<C> {
+    pub fn new(clock: Clock, file: PathBuf) -> Runner {
         // Each subject that is still due runs again after a start, so a failure that is lost here returns.
         let saved: Failures = state_file::load(&file).unwrap_or_default();
 
@@ -121,29 +112,47 @@ impl<C: Send + Sync + 'static> Runner<C> {
             file,
             saved: Mutex::new(saved),
         };
-        Runner { context, shared: Arc::new(shared) }
+        Runner {
+            shared: Arc::new(shared),
+            tasks: Mutex::default(),
+            is_stopping: watch::Sender::new(false),
+            since: SystemTime::now(),
+        }
     }
 
-    pub(crate) fn now_us(&self) -> u64 {
+    pub fn now_us(&self) -> u64 {
         (self.shared.clock)()
     }
 
+    /// When the node has started.
+    pub fn since(&self) -> SystemTime {
+        self.since
+    }
+
+    /// Make a worker known, with the service on which it works. The runner does not keep that alive. Returns its name.
+    pub fn add<S: Send + Sync + 'static>(&self, worker: &'static Worker<S>, service: &Arc<S>) -> &'static str {
+        self.tasks.lock().push(Arc::new(Bound { worker, service: Arc::downgrade(service) }));
+        worker.name
+    }
+
+    fn task(&self, worker: &str) -> Arc<dyn Task> {
+        let task = self.tasks.lock().iter().find(|task| task.name() == worker).cloned();
+        task.expect("invariant: a node adds all its workers when it is built")
+    }
+
     /// Run a worker until the shutdown. It can use the async runtime of the caller, if there is one.
-    pub(crate) fn start(&self, worker: &'static Worker<C>) -> Result<()> {
-        let lane = self.shared.lane(worker.name);
-        let driver = Arc::new(Driver {
-            worker,
-            context: Weak::clone(&self.context),
-            shared: Arc::clone(&self.shared),
-            lane: Arc::clone(&lane),
-        });
-        self.shared.spawn(worker.name, move || driver.drive())?;
+    pub fn start(&self, worker: &str) -> Result<()> {
+        let lane = self.shared.lane(worker);
+        let driver =
+            Arc::new(Driver { task: self.task(worker), shared: Arc::clone(&self.shared), lane: Arc::clone(&lane) });
+
+        self.shared.spawn(worker, move || driver.drive())?;
         self.shared.started.lock().push(lane);
         Ok(())
     }
 
     /// Let one worker after the other run all that is due now, without its pauses. Returns when they have, or at the shutdown.
-    pub(crate) fn run_due(&self) {
+    pub fn run_due(&self) {
         let lanes = self.shared.started.lock().clone();
         for lane in lanes {
             let mut schedule = lane.schedule.lock();
@@ -157,36 +166,37 @@ impl<C: Send + Sync + 'static> Runner<C> {
     }
 
     /// Do some work at once, with the priority of a worker. The shutdown waits for it. `failed` gets its error or its panic.
-    pub(crate) fn run_once(
+    pub fn run_once(
         &self,
-        worker: &'static Worker<C>,
+        worker: &str,
         work: impl FnOnce() -> Result<()> + Send + 'static,
         failed: impl FnOnce(Error) + Send + 'static,
     ) -> Result<()> {
-        self.shared.spawn(worker.name, move || {
-            lower_priority(worker.pace.nice);
+        let nice = self.task(worker).pace().nice;
+        self.shared.spawn(worker, move || {
+            lower_priority(nice);
             guarded(work).unwrap_or_else(failed);
         })
     }
 
     /// Make a subject due, from the next poll until a run succeeds.
-    pub(crate) fn request(&self, worker: &Worker<C>, subject: &str) {
-        self.shared.lane(worker.name).schedule.lock().request(subject);
+    pub fn request(&self, worker: &str, subject: &str) {
+        self.shared.lane(worker).schedule.lock().request(subject);
     }
 
     /// The subjects that were requested, and have not run yet.
-    pub(crate) fn requested(&self, worker: &Worker<C>) -> Vec<String> {
-        self.shared.lane(worker.name).schedule.lock().requested()
+    pub fn requested(&self, worker: &str) -> Vec<String> {
+        self.shared.lane(worker).schedule.lock().requested()
     }
 
     /// Ask a worker now which subjects are due.
-    pub(crate) fn wake(&self, worker: &Worker<C>) {
+    pub fn wake(&self, worker: &str) {
         self.waker(worker)();
     }
 
-    /// A function that does [`Runner::wake`], and does not keep the context alive.
-    pub(crate) fn waker(&self, worker: &Worker<C>) -> impl Fn() + Send + Sync + use<C> {
-        let lane = self.shared.lane(worker.name);
+    /// A function that does [`Runner::wake`], and does not keep the runner alive.
+    pub fn waker(&self, worker: &str) -> impl Fn() + Send + Sync + use<> {
+        let lane = self.shared.lane(worker);
         move || {
             lane.schedule.lock().is_woken = true;
             lane.changed.notify_all();
@@ -194,66 +204,91 @@ impl<C: Send + Sync + 'static> Runner<C> {
     }
 
     /// Run a subject now, without its pause.
-    pub(crate) fn hurry(&self, worker: &Worker<C>, subject: &str) {
-        self.shared.lane(worker.name).schedule.lock().hurry(subject);
+    pub fn hurry(&self, worker: &str, subject: &str) {
+        self.shared.lane(worker).schedule.lock().hurry(subject);
         self.wake(worker);
     }
 
     /// Count the same work as a run when a command has done it.
-    pub(crate) fn report(&self, worker: &Worker<C>, subject: &str, result: Result<()>) {
-        let lane = self.shared.lane(worker.name);
+    pub fn report(&self, worker: &str, subject: &str, result: Result<()>) {
+        let lane = self.shared.lane(worker);
         lane.schedule.lock().report(subject, result, self.now_us());
-        self.shared.save(worker.name, &lane);
+        self.shared.save(worker, &lane);
     }
 
     /// Forget the results of a subject, because its settings have changed.
-    pub(crate) fn forget(&self, worker: &Worker<C>, subject: &str) {
-        let lane = self.shared.lane(worker.name);
+    pub fn forget(&self, worker: &str, subject: &str) {
+        let lane = self.shared.lane(worker);
         lane.schedule.lock().forget(subject);
-        self.shared.save(worker.name, &lane);
+        self.shared.save(worker, &lane);
     }
 
     /// When a subject has last succeeded in this process.
-    pub(crate) fn last_success(&self, worker: &Worker<C>, subject: &str) -> Option<u64> {
-        self.shared.lane(worker.name).schedule.lock().last_success(subject)
+    pub fn last_success(&self, worker: &str, subject: &str) -> Option<u64> {
+        self.shared.lane(worker).schedule.lock().last_success(subject)
     }
 
     /// The subjects whose last run has failed, and which are still due.
-    pub(crate) fn failures(&self, worker: &Worker<C>, context: &C) -> BTreeMap<String, Error> {
-        let lane = self.shared.lane(worker.name);
+    pub fn failures(&self, worker: &str) -> BTreeMap<String, Error> {
+        let lane = self.shared.lane(worker);
         if lane.schedule.lock().failures().is_empty() {
             return BTreeMap::new();
         }
 
         // A command may have done the work since the last poll.
-        let due = guarded(|| (worker.due)(context, self.now_us()));
+        let Some(due) = self.task(worker).due(self.now_us()) else { return BTreeMap::new() };
         let mut schedule = lane.schedule.lock();
         schedule.review_failures(&due);
         schedule.failures()
     }
 
+    /// The failures of all workers.
+    pub fn problems(&self) -> Vec<Problem> {
+        let tasks = self.tasks.lock().clone();
+        let mut problems = Vec::new();
+        for task in tasks {
+            problems.extend(self.failures(task.name()).iter().map(|(subject, error)| task.problem(subject, error)));
+        }
+        problems
+    }
+
     /// Do the last work of a worker.
-    pub(crate) fn finish(&self, worker: &Worker<C>, context: &C) {
-        let Some(finish) = worker.finish else { return };
-        if catch_unwind(AssertUnwindSafe(|| finish(context))).is_err() {
-            tracing::error!(worker = worker.name, "its last round has panicked");
+    pub fn finish(&self, worker: &str) {
+        if catch_unwind(AssertUnwindSafe(|| self.task(worker).finish())).is_err() {
+            tracing::error!(worker, "its last round has panicked");
         }
     }
 
     /// Begin no more runs, and wait for those that have begun.
-    pub(crate) fn shut_down(&self) {
+    pub fn shut_down(&self) {
         let deadline = self.shared.stop();
         let mut threads = self.shared.threads.lock();
         self.shared.thread_ended.wait_while_until(&mut threads, |threads| *threads > 0, deadline);
     }
 
     /// Begin no more runs.
-    pub(crate) fn stop(&self) {
+    pub fn stop(&self) {
         self.shared.stop();
     }
 
-    pub(crate) fn is_stopped(&self) -> bool {
+    pub fn is_stopped(&self) -> bool {
         self.shared.deadline.get().is_some()
+    }
+
+    /// Ask the server to stop the node.
+    pub fn request_stop(&self) {
+        self.stop();
+        self.is_stopping.send_replace(true);
+    }
+
+    /// Whether the node is stopping.
+    pub fn is_stopping(&self) -> bool {
+        *self.is_stopping.borrow()
+    }
+
+    /// Changes to true when the node is asked to stop.
+    pub fn stopping(&self) -> watch::Receiver<bool> {
+        self.is_stopping.subscribe()
     }
 }
 
@@ -306,14 +341,6 @@ impl Shared {
     }
 }
 
-/// Turn a panic into an error.
-fn guarded<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
-    catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|_| {
-        Err(Error::new(Kind::Internal, "it has panicked")
-            .hint("this is a bug in wizefs; please report it with node.log"))
-    })
-}
-
 /// Give this thread, and those that it starts, a nice value.
 fn lower_priority(nice: i32) {
     if let Err(error) = rustix::process::setpriority_process(None, nice) {
@@ -323,16 +350,15 @@ fn lower_priority(nice: i32) {
 }
 
 /// Drives one worker.
-struct Driver<C: 'static> {
-    worker: &'static Worker<C>,
-    context: Weak<C>,
+struct Driver {
+    task: Arc<dyn Task>,
     shared: Arc<Shared>,
     lane: Arc<Lane>,
 }
 
-impl<C: Send + Sync + 'static> Driver<C> {
+impl Driver {
     fn drive(self: &Arc<Self>) {
-        let pace = &self.worker.pace;
+        let pace = self.task.pace();
         if pace.nice > 0 {
             lower_priority(pace.nice);
         }
@@ -368,15 +394,12 @@ impl<C: Send + Sync + 'static> Driver<C> {
     }
 
     fn poll(&self) {
-        let Some(context) = self.context.upgrade() else { return };
-
         // A subject that ends its run during the question may be named as due, although it is done.
         let running = self.lane.schedule.lock().running();
-        let due = guarded(|| (self.worker.due)(&context, (self.shared.clock)()));
-        let backoff = (self.worker.backoff)(&context);
+        let Some((due, backoff)) = self.task.due((self.shared.clock)()).zip(self.task.backoff()) else { return };
 
         self.lane.schedule.lock().plan(due, &running, backoff);
-        self.shared.save(self.worker.name, &self.lane);
+        self.shared.save(self.task.name(), &self.lane);
     }
 
     fn dispatch(self: &Arc<Self>, subject: String) {
@@ -386,14 +409,14 @@ impl<C: Send + Sync + 'static> Driver<C> {
 
         let driver = Arc::clone(self);
         let own = subject.clone();
-        if let Err(error) = self.shared.spawn(self.worker.name, move || driver.run(&own)) {
+        if let Err(error) = self.shared.spawn(self.task.name(), move || driver.run(&own)) {
             self.end(&subject, Err(error));
         }
     }
 
     fn run(&self, subject: &str) {
-        if let Some(context) = self.context.upgrade() {
-            self.end(subject, guarded(|| (self.worker.run)(&context, subject)));
+        if let Some(result) = self.task.run(subject) {
+            self.end(subject, result);
         }
     }
 
@@ -404,6 +427,6 @@ impl<C: Send + Sync + 'static> Driver<C> {
 
         self.lane.schedule.lock().end(subject, result, (self.shared.clock)());
         self.lane.changed.notify_all();
-        self.shared.save(self.worker.name, &self.lane);
+        self.shared.save(self.task.name(), &self.lane);
     }
 }

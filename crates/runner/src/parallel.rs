@@ -7,16 +7,16 @@ use std::sync::LazyLock;
 use wizefs_fs::Actors;
 
 /// The number of threads. The system is asked only once, because the answer costs several files of the cgroup.
-pub(crate) static THREADS: LazyLock<usize> =
+pub static THREADS: LazyLock<usize> =
     LazyLock::new(|| std::thread::available_parallelism().map_or(1, usize::from).clamp(2, 8));
 
 /// Call `work` with each item, on all processors. The results have the order of the items.
-pub(crate) fn in_parallel<I: Send, T: Send>(items: Vec<I>, work: impl Fn(I) -> T + Sync) -> Vec<T> {
+pub fn in_parallel<I: Send, T: Send>(items: Vec<I>, work: impl Fn(I) -> T + Sync) -> Vec<T> {
     map(*THREADS, items, work)
 }
 
 /// Call `work` with each item, on at most this many threads. The results have the order of the items.
-pub(crate) fn map<I, T: Send>(
+pub fn map<I, T: Send>(
     threads: usize,
     items: impl IntoIterator<Item = I, IntoIter: ExactSizeIterator + Send>,
     work: impl Fn(I) -> T + Sync,
@@ -26,7 +26,7 @@ pub(crate) fn map<I, T: Send>(
 }
 
 /// As [`map`], but no item is begun after a failure. Returns the error of the first item that has failed.
-pub(crate) fn try_map<I, T: Send, E: Send>(
+pub fn try_map<I, T: Send, E: Send>(
     threads: usize,
     items: impl IntoIterator<Item = I, IntoIter: ExactSizeIterator + Send>,
     work: impl Fn(I) -> Result<T, E> + Sync,

@@ -1,32 +1,32 @@
 //! Decides which subject of one worker runs next. It has no thread and no clock.
 
-use super::ONLY;
-use crate::clock::{MINUTE, age};
-use crate::error::{Error, Kind, Result};
+use crate::ONLY;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::time::Duration;
+use wizefs_api::clock::{MINUTE, age};
+use wizefs_api::error::{Error, Kind, Result};
 
 /// How often a worker runs, and how much it may do at once.
-pub(crate) struct Pace {
+pub struct Pace {
     /// The time between two questions for its due subjects.
-    pub(crate) poll: Duration,
+    pub poll: Duration,
     /// The bounds of a subject's pause after a run. Within them, it is four times as long as the run.
-    pub(crate) rest: RangeInclusive<Duration>,
+    pub rest: RangeInclusive<Duration>,
     /// Subjects take turns. When one has run for this long, the next one starts beside it.
-    pub(crate) turn: Duration,
+    pub turn: Duration,
     /// The nice value of its threads.
-    pub(crate) nice: i32,
+    pub nice: i32,
 }
 
 impl Pace {
-    pub(crate) const fn every(poll: Duration) -> Pace {
+    pub const fn every(poll: Duration) -> Pace {
         Pace { poll, rest: Duration::ZERO..=Duration::ZERO, turn: MINUTE, nice: 0 }
     }
 }
 
 /// The pause after this many failures in a row. It doubles within the bounds.
-pub(crate) fn backoff(bounds: &RangeInclusive<Duration>, failures: u32) -> Duration {
+pub fn backoff(bounds: &RangeInclusive<Duration>, failures: u32) -> Duration {
     let factor = 2_u32.saturating_pow(failures.saturating_sub(1));
     bounds.start().saturating_mul(factor).min(*bounds.end())
 }

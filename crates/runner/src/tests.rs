@@ -1,9 +1,9 @@
 //! The schedule in simulated time, and the threads of the runner.
 
 use super::*;
-use crate::clock::{DAY, HOUR, MINUTE};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
+use wizefs_api::clock::{DAY, HOUR, MINUTE};
 
 const MINUTE_US: u64 = 60_000_000;
 const PACE: Pace = Pace { turn: HOUR, ..Pace::every(MINUTE) };
@@ -98,11 +98,13 @@ static FLAKY: Worker<Flaky> = Worker {
     finish: None,
 };
 
-fn flaky(file: PathBuf) -> (Runner<Flaky>, Arc<Flaky>, Receiver<()>) {
+fn flaky(file: PathBuf) -> (Runner, Arc<Flaky>, Receiver<()>) {
     let (runs, received) = channel();
     let now_us = Arc::new(AtomicU64::new(0));
     let context = Arc::new(Flaky { now_us: Arc::clone(&now_us), runs });
-    let runner = Runner::new(Arc::downgrade(&context), Box::new(move || now_us.load(Ordering::SeqCst)), file);
+    let runner = Runner::new(Box::new(move || now_us.load(Ordering::SeqCst)), file);
+    runner.add(&FLAKY, &context);
+    runner.add(&DAILY, &context);
     (runner, context, received)
 }
 
@@ -111,19 +113,19 @@ fn a_panic_is_a_failure_that_survives_a_restart_and_is_retried() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("failures");
     let (runner, context, runs) = flaky(file.clone());
-    runner.start(&FLAKY).unwrap();
+    runner.start(FLAKY.name).unwrap();
     runs.recv_timeout(MINUTE).unwrap();
     while !file.exists() {
         assert!(runs.recv_timeout(Duration::from_millis(10)).is_err(), "the backoff is a day");
     }
 
-    let (restarted, ..) = flaky(file.clone());
-    assert_eq!(restarted.failures(&FLAKY, &context)["docs"].kind, Kind::Internal);
+    let (restarted, _service, _) = flaky(file.clone());
+    assert_eq!(restarted.failures(FLAKY.name)["docs"].kind, Kind::Internal);
 
     context.now_us.store(24 * 60 * MINUTE_US, Ordering::SeqCst);
     runs.recv_timeout(MINUTE).unwrap();
     runner.shut_down();
-    assert!(runner.failures(&FLAKY, &context).is_empty());
+    assert!(runner.failures(FLAKY.name).is_empty());
     assert_eq!(*runner.shared.threads.lock(), 0);
 }
 
@@ -139,8 +141,8 @@ static DAILY: Worker<Flaky> = Worker {
 fn catching_up_returns_when_each_due_subject_has_run_once() {
     let dir = tempfile::tempdir().unwrap();
     let (runner, context, runs) = flaky(dir.path().join("failures"));
-    runner.request(&FLAKY, "of a worker that is not started");
-    runner.start(&DAILY).unwrap();
+    runner.request(FLAKY.name, "of a worker that is not started");
+    runner.start(DAILY.name).unwrap();
     runner.run_due();
     assert_eq!(runs.try_iter().count(), 0);
 

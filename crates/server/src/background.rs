@@ -4,11 +4,7 @@
 //! writes `{"ready": value}` or `{"error": ...}` once. `{"note": text}` is always shown to the user. The parent waits up to 10 s
 //! for each line. So it waits for a slow disk, but not for a silent child.
 
-use crate::api::ErrorBody;
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
-use crate::server::supervisor;
-use crate::trace;
+use crate::{supervisor, trace};
 use parking_lot::{Condvar, Mutex};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde::{Deserialize, Serialize};
@@ -19,13 +15,14 @@ use std::os::fd::RawFd;
 use std::os::unix::fs::OpenOptionsExt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use wizefs_api::ErrorBody;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::Root;
 
 /// How long the parent waits for the next line of the child.
 const PATIENCE: Duration = Duration::from_secs(10);
-
 /// How often the child repeats the last phase.
 const STILL: Duration = Duration::from_secs(3);
-
 /// If the start takes longer than this, the user sees what the node is doing.
 const MOMENT: Duration = Duration::from_secs(2);
 
@@ -39,7 +36,7 @@ enum Word {
 }
 
 /// Reports how far the start is to the process or person that started the node.
-pub(crate) struct Reporter(Arc<Told>);
+pub struct Reporter(Arc<Told>);
 
 struct Told {
     listener: Mutex<Listener>,
@@ -62,7 +59,7 @@ impl Reporter {
     }
 
     /// For a node in the foreground: `ready` is called once it serves.
-    pub(crate) fn foreground(ready: impl FnOnce(Value) + Send + 'static) -> Reporter {
+    pub fn foreground(ready: impl FnOnce(Value) + Send + 'static) -> Reporter {
         Reporter::new(Listener::Here(Box::new(ready)))
     }
 
@@ -149,7 +146,7 @@ fn say(pipe: &mut PipeWriter, word: &Word) {
 }
 
 /// Return the exit code of the background node. An error is logged in `node.log`.
-pub(crate) fn exit_code(ended: Result<Option<u8>>) -> u8 {
+pub fn exit_code(ended: Result<Option<u8>>) -> u8 {
     match ended {
         Ok(None) => 0,
         Ok(Some(signal)) => Kind::Signal(signal).exit(),
@@ -167,9 +164,9 @@ pub(crate) fn exit_code(ended: Result<Option<u8>>) -> u8 {
 ///
 /// # Errors
 /// The child's own error; [`Kind::Background`] when it dies or stays silent.
-pub(crate) fn start(root: &Root, slow: &dyn Fn(&str), node: impl FnOnce(Reporter) -> u8) -> Result<Value> {
+pub fn start(root: &Root, slow: &dyn Fn(&str), node: impl FnOnce(Reporter) -> u8) -> Result<Value> {
     root.create()?;
-    let log = open_log(root).inspect_err(|error| super::failed_start::announce(root, error))?;
+    let log = open_log(root).inspect_err(|error| wizefs_monitoring::failed_start::announce(root, error))?;
     let failed = |what: &str, e: &dyn std::fmt::Display| Error::new(Kind::Background, format!("{what}: {e}"));
     let second = log.try_clone().map_err(|e| failed("cannot share node.log", &e))?;
     let (reader, writer) = std::io::pipe().map_err(|e| failed("cannot make a pipe", &e))?;
@@ -179,7 +176,7 @@ pub(crate) fn start(root: &Root, slow: &dyn Fn(&str), node: impl FnOnce(Reporter
         daemonize::Outcome::Child(child) => {
             drop(reader);
             close_inherited();
-            crate::terminal::interrupt::unblock();
+            crate::signals::unblock();
             let reporter = Reporter::background(writer, STILL);
             let ready = child.map_err(|e| failed("cannot go to the background", &e));
             let code = match ready.and_then(|_| trace::to_file(&root.log_file())) {

@@ -13,14 +13,10 @@ mod remote_copy;
 mod request;
 mod tree;
 
-use crate::error::{Error, Kind, Result};
 use crate::http::access::caller_of;
 use crate::http::body::{self, Upload};
+use crate::http::content;
 use crate::http::forward::{Home, Sender, at_home};
-use crate::http::{blocking, content, failure};
-use crate::name::{BucketName, bucket_path};
-use crate::node::access::{Action, Caller};
-use crate::node::{Conditions, Node};
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -36,19 +32,26 @@ use futures_util::{FutureExt, StreamExt};
 use request::{Purpose, Transfer};
 use std::sync::Arc;
 use tree::Tree;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::response::failure;
 use wizefs_fs::{BucketPath, FoundKind};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::{Action, Caller};
+use wizefs_storage::files::conditions::Conditions;
 
 /// The start of all WebDAV paths.
 const PREFIX: &str = "/dav";
 
 /// The handler with the locks of clients. All listeners share it, so that a lock holds for every client.
-pub(super) struct State {
+pub(crate) struct State {
     handler: DavHandler,
     locks: locks::Locks,
 }
 
-impl State {
-    pub(super) fn new() -> State {
+impl Default for State {
+    fn default() -> State {
         let mut methods = DavMethodSet::WEBDAV_RW;
         // A file is stored as a whole.
         methods.remove(DavMethod::Patch);
@@ -63,11 +66,13 @@ impl State {
     }
 }
 
-/// Whether a client has locked a path, or anything below it.
-pub(crate) fn is_locked(node: &Node, name: &BucketName, path: &BucketPath) -> bool {
-    // No client can lock a path that WebDAV cannot name.
-    let place = DavPath::new(&format!("/{name}/{}", crate::api::url::segments(path.as_bytes())));
-    place.is_ok_and(|place| node.features().dav.locks.touch(&place))
+impl State {
+    /// Whether a client has locked a path, or anything below it.
+    pub(crate) fn is_locked(&self, name: &BucketName, path: &BucketPath) -> bool {
+        // No client can lock a path that WebDAV cannot name.
+        let place = DavPath::new(&format!("/{name}/{}", wizefs_api::url::segments(path.as_bytes())));
+        place.is_ok_and(|place| self.locks.touch(&place))
+    }
 }
 
 /// Whether this is a WebDAV request.
@@ -76,13 +81,13 @@ pub(crate) fn is_dav(path: &str) -> bool {
 }
 
 /// Handle a WebDAV request, at the home of the bucket that it changes.
-pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> Result<Response> {
+pub(crate) async fn serve(node: Arc<Node>, dav: &State, sender: Sender, request: Request) -> Result<Response> {
     let caller = caller_of(request.extensions())?.clone();
     if let Err(error) = request::expect_allowed(&node, &caller, &request) {
         return Ok(crate::http::gate::refuse(request, error).await);
     }
 
-    let here = |request| answer(Arc::clone(&node), caller, sender, request).map(IntoResponse::into_response);
+    let here = |request| answer(Arc::clone(&node), dav, caller, sender, request).map(IntoResponse::into_response);
     match request::changed_bucket(&request) {
         Some(bucket) => at_home(&node, sender, &bucket, request, here).await,
         None => Ok(here(request).await),
@@ -91,7 +96,13 @@ pub(crate) async fn serve(node: Arc<Node>, sender: Sender, request: Request) -> 
 
 /// Refuse requests that lead out of a bucket, or would create, move or delete one, before the crate handles them. To delete a
 /// folder, the crate deletes the files in it first, so a bucket would be empty before the refusal.
-async fn answer(node: Arc<Node>, caller: Caller, sender: Sender, mut request: Request) -> Result<Response> {
+async fn answer(
+    node: Arc<Node>,
+    dav: &State,
+    caller: Caller,
+    sender: Sender,
+    mut request: Request,
+) -> Result<Response> {
     let (method, place) = (request.method().clone(), request::place(request.uri())?);
     let changes = !matches!(method.as_str(), "GET" | "HEAD" | "OPTIONS" | "PROPFIND" | "LOCK" | "UNLOCK");
     if changes && request::is_top(&place) {
@@ -120,7 +131,7 @@ async fn answer(node: Arc<Node>, caller: Caller, sender: Sender, mut request: Re
                 return Ok(failure(&error, StatusCode::BAD_GATEWAY));
             }
             if let Sender::Peer = sender {
-                node.refuse_private(&transfer.to.0)?;
+                node.catalog.refuse_private(&transfer.to.0)?;
             }
             if transfer.from.0 != transfer.to.0
                 && let Some(home) = Home::of(&node, &caller, &transfer.to.0).await?
@@ -148,7 +159,7 @@ async fn answer(node: Arc<Node>, caller: Caller, sender: Sender, mut request: Re
     let conditions = crate::http::ranges::conditions(request.headers());
     let buckets = Buckets { node: Arc::clone(&node), caller: caller.clone(), purpose, tops, conditions };
     let config = DavHandler::builder().filesystem(Box::new(buckets));
-    let mut reply = node.features().dav.handler.handle_with(config, request).await.map(Body::new);
+    let mut reply = dav.handler.handle_with(config, request).await.map(Body::new);
     *reply.status_mut() = status(&method, reply.status());
     // The crate announces that it writes parts of files, which a bucket does not.
     if let Some(classes) = reply.headers_mut().get_mut("dav") {
@@ -171,10 +182,10 @@ async fn check_account(
     blocking(move || {
         let action = match method.as_str() {
             "LOCK" | "UNLOCK" | "PROPPATCH" => Action::Write,
-            "PROPFIND" if is_deep && node.kind_at(&name, &path)? == Some(FoundKind::Directory) => Action::Read,
+            "PROPFIND" if is_deep && node.files.kind_at(&name, &path)? == Some(FoundKind::Directory) => Action::Read,
             _ => Action::Look,
         };
-        node.check_access(&caller, &name, &path, action)
+        node.access.check_access(&caller, &name, &path, action)
     })
     .await
 }
@@ -390,13 +401,14 @@ impl DavFileSystem for Buckets {
         let listed = self.run(move |node, caller| {
             let entries = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => node
+                    .catalog
                     .bucket_names()
                     .into_iter()
-                    .filter(|name| caller.can_read(node, name))
+                    .filter(|name| caller.can_read(&node.access, name))
                     .map(|name| Named::bucket(name.as_str()))
                     .collect(),
                 Place::In(name, path) => {
-                    let listed = node.list(caller, &name, &path).map_err(|error| dav_error(&error))?;
+                    let listed = node.files.list(caller, &name, &path).map_err(|error| dav_error(&error))?;
                     listed.entries.iter().filter_map(|entry| Named::of(entry, quoted)).collect::<Vec<_>>()
                 }
             };
@@ -416,9 +428,9 @@ impl DavFileSystem for Buckets {
             let meta = match place.map_err(|error| dav_error(&error))? {
                 Place::Top => Meta::folder(),
                 // The field `If` can name any path.
-                Place::In(name, _) if !caller.can_read(node, &name) => return Err(FsError::NotFound),
+                Place::In(name, _) if !caller.can_read(&node.access, &name) => return Err(FsError::NotFound),
                 Place::In(name, path) => {
-                    let entry = node.entry_at(caller, &name, &path).map_err(|error| dav_error(&error))?;
+                    let entry = node.files.entry_at(caller, &name, &path).map_err(|error| dav_error(&error))?;
                     Meta::of(&entry, quoted).ok_or(FsError::NotFound)?
                 }
             };
@@ -427,11 +439,11 @@ impl DavFileSystem for Buckets {
     }
 
     fn create_dir<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, ()> {
-        self.change(path, |node, caller, name, path| node.make_dir(caller, name, path))
+        self.change(path, |node, caller, name, path| node.files.make_dir(caller, name, path))
     }
 
     fn remove_dir<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, ()> {
-        self.change(path, |node, caller, name, path| node.remove_dir(caller, name, path))
+        self.change(path, |node, caller, name, path| node.files.remove_dir(caller, name, path))
     }
 
     fn remove_file<'a>(&'a self, path: &'a DavPath) -> FsFuture<'a, ()> {
@@ -463,13 +475,13 @@ impl DavFileSystem for Buckets {
     fn get_quota(&self) -> FsFuture<'_, (u64, Option<u64>)> {
         let is_top = self.tops.iter().all(BucketPath::is_root);
         self.run(move |node, caller| {
-            let buckets = node.buckets().map_err(|error| dav_error(&error))?;
+            let buckets = node.buckets.buckets().map_err(|error| dav_error(&error))?;
             let used = buckets
                 .iter()
-                .filter(|bucket| caller.can_read(node, &bucket.origin))
+                .filter(|bucket| caller.can_read(&node.access, &bucket.origin))
                 .map(|bucket| bucket.bytes)
                 .sum::<u64>();
-            let (free, _) = node.free_space().map_err(|error| dav_error(&error))?;
+            let (free, _) = node.inspector.free_space().map_err(|error| dav_error(&error))?;
             // The free space. The crate subtracts the used space, for which it takes the size of anything except the root.
             Ok((used, Some(if is_top { used.saturating_add(free) } else { free })))
         })

@@ -1,17 +1,14 @@
 //! gRPC: the calls of the predecessor on the same node, streams for files of any size, reflection and health.
 //!
-//! Calls only translate, like the REST routes. A failure has the status of its row in [`crate::error`].
+//! Calls only translate, like the REST routes. A failure has the status of its row in [`wizefs_api::error`].
 
 #[allow(clippy::all, clippy::too_many_lines, unreachable_pub, reason = "made by prost and tonic")]
 pub mod generated;
 mod service;
 
-use crate::error::{Error, Kind};
-use crate::http::access::{self, Need};
 use crate::http::auth::{Guard, Refusal};
-use crate::http::body;
 use crate::http::connections::reached;
-use crate::node::Node;
+use crate::http::{access, body};
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Request, State};
@@ -30,6 +27,9 @@ use tonic::service::Routes;
 use tonic::{Code, Status};
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
+use wizefs_api::error::{Error, Kind};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
 
 /// The description of the services, for reflection.
 const DESCRIPTORS: &[u8] = include_bytes!("grpc/descriptors.bin");
@@ -55,7 +55,7 @@ pub(crate) fn router(node: &Arc<Node>, guard: Arc<Guard>) -> Result<Router, Erro
     };
     let service = WizeFsServiceServer::new(Service::new(Arc::clone(node)));
     let (reporter, health) = tonic_health::server::health_reporter();
-    tokio::spawn(report_health(reporter, Arc::downgrade(node), node.stopping()));
+    tokio::spawn(report_health(reporter, Arc::downgrade(node), node.runner.stopping()));
     // Replies are not compressed. Stock clients announce that they accept it, but gain nothing on the same machine.
     let service = service.accept_compressed(CompressionEncoding::Gzip).accept_compressed(CompressionEncoding::Deflate);
     let routes = Routes::new(service.max_decoding_message_size(MESSAGE))
@@ -91,7 +91,7 @@ async fn report_health(
             }
         }
         let Some(node) = node.upgrade() else { return };
-        let status = match node.problem() {
+        let status = match node.inspector.problem() {
             None => ServingStatus::Serving,
             Some(_) => ServingStatus::NotServing,
         };
@@ -121,10 +121,10 @@ async fn check(State((node, guard)): State<(Arc<Node>, Arc<Guard>)>, mut request
         }
         Err(Refusal { error, .. }) => return status(&error).into_http(),
     };
-    if let Err(error) = caller.require(&node, need_of(request.uri().path()), None) {
+    if let Err(error) = caller.require(&node.access, need_of(request.uri().path()), None) {
         return status(&error).into_http();
     }
-    if node.is_stopping() {
+    if node.runner.is_stopping() {
         return status(&Error::new(Kind::Stopping, "the node is stopping")).into_http();
     }
     request.extensions_mut().insert(caller.clone());
@@ -150,7 +150,7 @@ async fn count(State(node): State<Arc<Node>>, request: Request, next: Next) -> R
     // A successful call has its status after its messages, in the trailers.
     let code = Status::from_header_map(reply.headers()).map_or(Code::Ok, |status| status.code());
     let call = path.rsplit('/').next().unwrap_or_default();
-    node.counters().answered("grpc", call, u16::try_from(i32::from(code)).unwrap_or_default(), start.elapsed());
+    node.counters.answered("grpc", call, u16::try_from(i32::from(code)).unwrap_or_default(), start.elapsed());
     reply
 }
 

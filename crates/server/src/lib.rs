@@ -4,32 +4,24 @@
 //! serves until programs have left its mounts. When it stops, the socket closes first. Then requests in progress are answered, buckets are unmounted (those in use are detached), and the
 //! remaining changes are settled and sealed.
 
-pub(crate) mod background;
+pub mod background;
+pub mod dav;
+pub mod grpc;
+mod http;
+mod port;
 mod renewal;
-pub(crate) mod supervisor;
-pub(crate) mod tls;
+pub mod rest;
+pub mod signals;
+mod supervisor;
+mod tls;
+pub mod trace;
+pub mod ui;
 mod users;
 
-use crate::api;
-use crate::config::{Config, Listen};
-use crate::error::{Error, Kind, Result};
-use crate::features;
-use crate::features::health::{Health, failed_start};
-use crate::grpc;
-use crate::http::auth::Guard;
-use crate::http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
-use crate::name::BucketName;
-use crate::node::access::Caller;
-use crate::node::cluster::Cluster;
-use crate::node::{Node, PastMounts, Role, Sessions, Stop, WantedMounts, uncovered};
-use crate::port;
-use crate::rest;
-use crate::root::{Root, RootLock, locked, socket, trial};
-use crate::trace;
-use crate::verify;
-use crate::when::When;
 use axum::serve::ListenerExt;
 use background::Reporter;
+use http::auth::Guard;
+use http::connections::{PATIENCE, Protocol, accept, reached, send_at_once};
 use std::io::Write;
 use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
@@ -40,25 +32,39 @@ use tokio::net::{TcpListener, TcpSocket, UnixListener};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
+use wizefs_admin::verify;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::when::When;
+use wizefs_datadir::config::{Config, Listen};
+use wizefs_datadir::root::{Root, RootLock, locked, socket, trial};
+use wizefs_datadir::users::Users;
 use wizefs_fs::meter::HASHED_BYTES;
+use wizefs_monitoring::failed_start;
+use wizefs_node::{Node, workers};
+use wizefs_storage::access::Caller;
+use wizefs_storage::access::sessions::Sessions;
+use wizefs_storage::mounts::ending::Stop;
+use wizefs_storage::mounts::in_place::uncovered;
+use wizefs_storage::run_mode::RunMode;
 
 /// How often the node reports that a long recovery continues.
 const STILL: Duration = Duration::from_secs(3);
-
 /// How long the start waits for the buckets that are mounted at each start. A folder may need minutes of recovery.
 const MOUNT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The mount that a node makes when it starts.
 #[derive(Debug, Clone)]
-pub(crate) struct FirstMount {
+pub struct FirstMount {
     /// The bucket.
-    pub(crate) bucket: BucketName,
+    pub bucket: BucketName,
     /// Its options.
-    pub(crate) request: api::MountRequest,
+    pub request: api::MountRequest,
     /// Only for a mount of the past.
-    pub(crate) when: Option<When>,
+    pub when: Option<When>,
     /// Whether a unit or a line of fstab asks for it.
-    pub(crate) is_for_system: bool,
+    pub is_for_system: bool,
 }
 
 /// Run the node of a root until it is asked to stop, or until its last mount is gone. Returns the signal that ended it.
@@ -66,21 +72,21 @@ pub(crate) struct FirstMount {
 /// # Errors
 /// [`Kind::RootLocked`], [`Kind::PortTaken`], and whatever prevents opening the root or mounting `first`. `reporter` has already
 /// reported it.
-pub(crate) fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporter) -> Result<Option<u8>> {
+pub fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporter) -> Result<Option<u8>> {
     // The kernel says which permissions new files in a mount get. The node's own files have explicit modes.
     rustix::process::umask(rustix::fs::Mode::empty());
     let prepared = prepare(config, first.as_ref(), reporter);
     let has_opened = prepared.is_ok();
     let result = prepared.and_then(|(runtime, node)| {
-        Health::of(&node).note_start();
+        node.health.note_start();
         let served = runtime.block_on(serve(config, &node, first, reporter));
-        node.runner().shut_down();
+        node.runner.shut_down();
         runtime.shutdown_timeout(PATIENCE);
         // Closing first hashes files that were written a moment ago, so it may need more time.
         let _patience = supervisor::more_time_while(|| HASHED_BYTES.load(Ordering::Relaxed));
         let closed = expect_unmounted(&node).and(node.close());
-        note_failure(node.root(), closed.as_ref().err());
-        Health::of(&node).note_clean_stop();
+        note_failure(&node.root, closed.as_ref().err());
+        node.health.note_clean_stop();
         tracing::info!("ended");
         served.and_then(|signal| closed.map(|()| signal))
     });
@@ -96,7 +102,9 @@ pub(crate) fn run(config: &Config, first: Option<FirstMount>, reporter: &Reporte
 
 /// Fail if a bucket is still mounted, although the node has unmounted all.
 fn expect_unmounted(node: &Node) -> Result<()> {
-    let Some(name) = node.bucket_names().into_iter().find(|name| node.bucket_state(name).1) else { return Ok(()) };
+    let Some(name) = node.catalog.bucket_names().into_iter().find(|name| node.buckets.bucket_state(name).1) else {
+        return Ok(());
+    };
     Err(Error::new(Kind::Fuse, format!("{name} could not be unmounted")))
 }
 
@@ -121,7 +129,7 @@ fn prepare(
     first: Option<&FirstMount>,
     reporter: &Reporter,
 ) -> Result<(tokio::runtime::Runtime, Arc<Node>)> {
-    let role = if first.is_some() { Role::Mounts } else { Role::Service };
+    let role = if first.is_some() { RunMode::Mounts } else { RunMode::Service };
     let root = Root::new(&config.root);
     if config.site_listen != Listen::Off || config.peer_listen != Listen::Off {
         trial::expect_original(root.path())?;
@@ -136,16 +144,17 @@ fn prepare(
         .build()
         .map_err(|e| Error::io(Kind::Internal, "cannot start", &e))?;
     let node = Node::open(config, lock, role, &|phase| reporter.phase(phase))?;
-    crate::migrations::news::tell(&root, |text| reporter.note(text));
+    wizefs_storage::migrations::news::tell(&root, |text| reporter.note(text));
     // For the bucket that is mounted first, the mount command reports it.
-    for (name, folder) in node.uncovered().iter().filter(|(name, _)| first.is_none_or(|first| first.bucket != *name)) {
+    for (name, folder) in
+        node.mounts.uncovered().iter().filter(|(name, _)| first.is_none_or(|first| first.bucket != *name))
+    {
         reporter.note(&uncovered(name, folder));
     }
     Ok((runtime, node))
 }
 
 const GRPC_TAKEN: &str = "choose another address with --grpc-listen ADDR:PORT, or --grpc-listen off";
-
 /// Connections that the kernel queues until they are accepted. tokio's default is 128: with that, a quarter of a thousand
 /// simultaneous clients were reset on a busy machine.
 const QUEUE: u32 = 4096;
@@ -181,18 +190,19 @@ async fn serve(
     reporter: &Reporter,
 ) -> Result<Option<u8>> {
     let mut signals = Signals::install()?;
-    let tcp = listener(config.listen, None, |address| node.set_rest(address))?;
+    let tcp = listener(config.listen, None, |address| node.live_config.set_rest(address))?;
     let protection = Protection::of(config, node)?;
-    let chain = listener(config.chain_listen, None, |address| node.set_chain(address))?;
-    let keys = listener(config.key_listen, None, |address| node.set_keys(address))?;
-    let sites = listener(config.site_listen, None, |address| node.set_sites(address))?;
-    let grpc = listener(config.grpc_listen, Some(GRPC_TAKEN), |address| node.set_grpc(address))?;
-    Cluster::of(node).begin_peering(port::open).await?;
-    let unix = socket::listen_on(node.root().path())?;
+    let chain = listener(config.chain_listen, None, |address| node.live_config.set_chain(address))?;
+    let keys = listener(config.key_listen, None, |address| node.live_config.set_keys(address))?;
+    let sites = listener(config.site_listen, None, |address| node.live_config.set_sites(address))?;
+    let grpc = listener(config.grpc_listen, Some(GRPC_TAKEN), |address| node.live_config.set_grpc(address))?;
+    let state: Arc<rest::RouteState> = Arc::default();
+    node.cluster.begin_peering(port::opener(node, &state)).await?;
+    let unix = socket::listen_on(node.root.path())?;
     let unix = unix.set_nonblocking(true).and_then(|()| UnixListener::from_std(unix));
     let unix = unix.map_err(|e| Error::io(Kind::Root, "cannot listen on node.sock", &e))?;
 
-    let stopping = node.stopping();
+    let stopping = node.runner.stopping();
     let (ended, end) = watch::channel(false);
     let alive = tokio::spawn(supervisor::live());
     let grpc = match grpc {
@@ -203,18 +213,18 @@ async fn serve(
             Some(tokio::spawn(accept(tcp.tap_io(send_at_once), Protocol::Http2, calls, tls, end.clone())))
         }
     };
-    let own = tokio::spawn(accept(unix, Protocol::Http1, rest::router(Arc::clone(node)), None, end.clone()));
+    let own = tokio::spawn(accept(unix, Protocol::Http1, rest::router(Arc::clone(node), &state), None, end.clone()));
     let rest = |tcp: TcpListener, router, tls| {
         tokio::spawn(accept(tcp.tap_io(send_at_once), Protocol::Http1, router, tls, end.clone()))
     };
     let (tls, guard) = (|| protection.tls.clone(), |listen| protection.guard(listen));
-    let public = tcp.map(|tcp| rest(tcp, rest::public_router(Arc::clone(node), guard(config.listen)), tls()));
+    let public = tcp.map(|tcp| rest(tcp, rest::public_router(Arc::clone(node), &state, guard(config.listen)), tls()));
     let chain = chain.map(|tcp| rest(tcp, rest::chain_router(Arc::clone(node), guard(config.chain_listen)), tls()));
     let keys = keys.map(|tcp| rest(tcp, rest::key_router(Arc::clone(node), guard(config.key_listen)), tls()));
     // Sites are for everybody, and a proxy in front of this port adds TLS.
     let sites = sites.map(|tcp| rest(tcp, rest::site_router(Arc::clone(node), guard(Listen::Off)), None));
 
-    let mail = features::spawn(node);
+    let mail = workers::spawn(node);
     let result = match begin(node, first, reporter).await {
         Ok(ready) => {
             reporter.ready(ready);
@@ -223,8 +233,8 @@ async fn serve(
         Err(error) => Err(error),
     };
     supervisor::stopping();
-    node.request_stop();
-    socket::remove(node.root().path());
+    node.runner.request_stop();
+    socket::remove(node.root.path());
     ended.send_replace(true);
     for task in [Some(own), public, chain, keys, sites, grpc, Some(mail)].into_iter().flatten() {
         if task.await.is_err() {
@@ -239,18 +249,18 @@ async fn serve(
 /// Unmount everything, and seal the changes of programs while this node is still connected with the others.
 async fn finish(node: &Arc<Node>, stop: Stop) {
     let last = Arc::clone(node);
-    if tokio::task::spawn_blocking(move || last.unmount_all(stop)).await.is_err() {
+    if tokio::task::spawn_blocking(move || last.mounts.unmount_all(stop)).await.is_err() {
         tracing::error!("unmounting failed");
     }
     let last = Arc::clone(node);
     let settle = move || {
         last.settle();
-        features::finish(&last);
+        workers::finish(&last);
     };
     if tokio::task::spawn_blocking(settle).await.is_err() {
         tracing::error!("the last changes were not sealed");
     }
-    Cluster::of(node).end_peering().await;
+    node.cluster.end_peering().await;
 }
 
 /// Mount `first`, if there is one, and then the buckets that are wanted at each start. Returns the reply for the command that
@@ -260,19 +270,19 @@ async fn begin(node: &Arc<Node>, first: Option<FirstMount>, reporter: &Reporter)
         Some(first) => Some(mount_first(Arc::clone(node), first, reporter).await?),
         None => None,
     };
-    features::start_workers(node)?;
+    workers::start_workers(node)?;
     let own = Arc::clone(node);
     let mounting = tokio::task::spawn_blocking(move || {
-        WantedMounts::of(&own).mount_all(&|name| verify::look_for_changes(&own, name));
+        own.lifecycle.mount_all(&|name| verify::look_for_changes(&own.verifier, name));
     });
-    if !node.settings().mount.is_empty() {
+    if !node.live_config.settings().mount.is_empty() {
         reporter.phase("mounting the buckets that are wanted at each start");
     }
     // What is not mounted by then is in the status.
     drop(tokio::time::timeout(MOUNT_TIMEOUT, mounting).await);
     match mounted {
         Some(mounted) => to_json(&api::Warned::of(mounted)),
-        None => to_json(&Health::of(node).status(Caller::node())?),
+        None => to_json(&node.health.status(Caller::node())?),
     }
 }
 
@@ -285,16 +295,15 @@ async fn mount_first(node: Arc<Node>, first: FirstMount, reporter: &Reporter) ->
     };
     let mut mounting = tokio::task::spawn_blocking(move || {
         if let Some(when) = when {
-            return PastMounts::of(&node).mount(&bucket, &when.to_string(), &request);
+            return node.past_mounts.mount(&bucket, &when.to_string(), &request);
         }
-        let mounts = WantedMounts::of(&node);
         let mounted = if is_for_system {
-            mounts.mount_for_system(&bucket, &request)?
+            node.mounts.mount_for_system(&bucket, &request)?
         } else {
-            mounts.mount(&bucket, &request)?
+            node.mounts.mount_with_defaults(&bucket, &request)?
         };
-        verify::look_for_changes(&node, &bucket);
-        Ok(mounts.reply(mounted))
+        verify::look_for_changes(&node.verifier, &bucket);
+        Ok(node.mounts.with_bypasses(mounted))
     });
     loop {
         match tokio::time::timeout(STILL, &mut mounting).await {
@@ -366,7 +375,7 @@ impl Signals {
 
 /// Log one line about the node. The level is `warn`, so that a node in the foreground shows the line too.
 fn log_status(node: &Node) {
-    match node.status() {
+    match node.inspector.status() {
         Ok(api::Status { ledger, buckets, .. }) => {
             let mounted = buckets.iter().filter(|bucket| bucket.state == api::MountState::Mounted).count();
             tracing::warn!(
@@ -395,7 +404,7 @@ async fn wait_for_end(node: &Arc<Node>, signals: &mut Signals, mut stopping: wat
         // A logout sends SIGTERM and SIGHUP, so only the user can end the wait.
         let interrupted = async { while Stop::after(Some(signals.next(node).await)) == Stop::BySystem {} };
         tokio::select! {
-            _ = tokio::task::spawn_blocking(move || own.wait_for_programs(None)) => {}
+            _ = tokio::task::spawn_blocking(move || own.mounts.wait_for_programs(None)) => {}
             () = interrupted => {}
         }
     }
@@ -409,7 +418,7 @@ struct Protection {
     users: Option<Vec<u32>>,
     owners: Vec<u32>,
     sessions: Arc<Sessions>,
-    named: Arc<crate::who::Users>,
+    named: Arc<Users>,
     tls: Option<TlsAcceptor>,
 }
 
@@ -417,21 +426,21 @@ impl Protection {
     fn of(config: &Config, node: &Node) -> Result<Protection> {
         let token = config.token_file.as_deref().map(tls::token).transpose()?;
         if token.is_some() {
-            node.set_token();
+            node.live_config.set_token();
         }
         let tls = match config.tls {
             false => None,
             true => Some(renewal::acceptor(node, &names_of(config))?),
         };
-        let users = users::allowed(node.root(), &config.users)?;
-        node.set_habits(config.mount.clone(), node.verify_every(), users.clone());
+        let users = users::allowed(&node.root, &config.users)?;
+        node.live_config.set_habits(config.mount.clone(), node.live_config.verify_every(), users.clone());
         Ok(Protection {
             token,
             names: config.names.clone(),
             users,
             owners: config.owners.iter().map(|name| users::user_id(name.trim())).collect::<Result<_>>()?,
-            sessions: Arc::clone(node.sessions()),
-            named: Arc::clone(node.users()),
+            sessions: Arc::clone(node.access.sessions()),
+            named: Arc::clone(node.access.users()),
             tls,
         })
     }
@@ -458,6 +467,6 @@ fn names_of(config: &Config) -> Vec<String> {
 }
 
 /// The error of `wizefs node` if another node serves the root.
-pub(crate) fn already_running(config: &Config) -> Error {
+pub fn already_running(config: &Config) -> Error {
     locked(&Root::new(&config.root))
 }

@@ -6,10 +6,8 @@ mod routes;
 mod shards;
 mod versions;
 
-use crate::error::{Error, Kind, Result};
 use crate::http::connections::reached;
-use crate::node::{Node, Opening};
-use crate::peer::{Paced, PeerKeys, Port, Traffic, bind, key_in};
+use crate::rest::RouteState;
 use axum::Extension;
 use axum::extract::Request;
 use guards::Caller;
@@ -21,12 +19,17 @@ use places::{Holder, Place, Places};
 use routes::router;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::Weak;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tower::ServiceExt;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_node::Node;
+use wizefs_peer::{Paced, PeerKeys, Port, Traffic, bind, key_in};
+use wizefs_replication::cluster::Open;
 
 /// Maximum number of requests at once on a connection. Its other requests wait.
 const MOST_STREAMS: u32 = 200;
@@ -39,7 +42,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(20);
 ///
 /// # Errors
 /// [`Kind::PortTaken`]; the node's key cannot be used.
-async fn listen(node: Arc<Node>, keys: Arc<PeerKeys>, at: SocketAddr) -> Result<Port> {
+async fn listen(node: Weak<Node>, state: Arc<RouteState>, keys: Arc<PeerKeys>, at: SocketAddr) -> Result<Port> {
     let taken = |e: std::io::Error| {
         let error = Error::io(Kind::PortTaken, format!("cannot listen for other nodes on {at}"), &e);
         error.hint("choose another address with --peer-listen ADDR:PORT")
@@ -48,20 +51,22 @@ async fn listen(node: Arc<Node>, keys: Arc<PeerKeys>, at: SocketAddr) -> Result<
     let listener = listener.and_then(TcpListener::from_std).map_err(taken)?;
     let address = listener.local_addr().map_err(taken)?;
     let (end, ended) = watch::channel(false);
-    tokio::spawn(accept(listener, keys.acceptor()?, Arc::downgrade(&node), ended));
+    tokio::spawn(accept(listener, keys.acceptor()?, node, state, ended));
     tracing::info!(%address, "listening for other nodes");
     Ok(Port { address, _end: end })
 }
 
-/// As [`listen`], as a function that the node calls when it needs the port.
-pub(crate) fn open(node: Arc<Node>, keys: Arc<PeerKeys>, at: SocketAddr) -> Opening {
-    Box::pin(listen(node, keys, at))
+/// As [`listen`], as a function that the cluster calls when it needs the port.
+pub(crate) fn opener(node: &Arc<Node>, state: &Arc<RouteState>) -> Open {
+    let (node, state) = (Arc::downgrade(node), Arc::clone(state));
+    Box::new(move |keys, at| Box::pin(listen(Weak::clone(&node), Arc::clone(&state), keys, at)))
 }
 
 async fn accept(
     listener: TcpListener,
     tls: TlsAcceptor,
-    node: std::sync::Weak<Node>,
+    node: Weak<Node>,
+    state: Arc<RouteState>,
     mut ended: watch::Receiver<bool>,
 ) {
     let places = Places::default();
@@ -81,10 +86,10 @@ async fn accept(
         };
         let Some(node) = node.upgrade() else { continue };
         let (place, lost) = places.take(Holder::stranger(from.ip()));
-        let (tls, mut ended) = (tls.clone(), ended.clone());
+        let (tls, state, mut ended) = (tls.clone(), Arc::clone(&state), ended.clone());
         tokio::spawn(async move {
             tokio::select! {
-                () = serve(stream, from, &tls, node, place) => {}
+                () = serve(stream, from, &tls, node, state, place) => {}
                 _ = lost => tracing::debug!(%from, "a connection gives way to a newer one"),
                 () = reached(&mut ended) => {}
             }
@@ -98,7 +103,14 @@ fn seat(node: &Node, caller: Caller, place: &Place) {
     place.pass_to(if is_node { Holder::Node(caller.key) } else { Holder::stranger(caller.from.ip()) });
 }
 
-async fn serve(stream: TcpStream, from: SocketAddr, tls: &TlsAcceptor, node: Arc<Node>, place: Place) {
+async fn serve(
+    stream: TcpStream,
+    from: SocketAddr,
+    tls: &TlsAcceptor,
+    node: Arc<Node>,
+    state: Arc<RouteState>,
+    place: Place,
+) {
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
     }
@@ -114,7 +126,7 @@ async fn serve(stream: TcpStream, from: SocketAddr, tls: &TlsAcceptor, node: Arc
     }
     let (caller, place) = (Caller { key, from }, Arc::new(place));
     seat(&node, caller, &place);
-    let routes = router(Arc::clone(&node)).layer(Extension(caller));
+    let routes = router(Arc::clone(&node), state).layer(Extension(caller));
     // A machine may join or leave while it is connected.
     let service = TowerToHyperService::new(routes.map_request(move |request: Request<Incoming>| {
         seat(&node, caller, &place);

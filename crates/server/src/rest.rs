@@ -6,39 +6,66 @@ mod buckets;
 mod chain;
 mod deleted;
 mod events;
+pub mod export;
 mod files;
+mod health;
 mod history;
+mod mail;
+mod mail_public;
 mod middleware;
 mod monitoring;
 mod mounts;
 mod nodes;
 mod notes;
+mod offsite;
 mod past;
 mod proofs;
 mod restore;
 mod sessions;
+mod shards;
+pub mod site_pages;
+mod sites;
 mod stake;
+pub(crate) mod tokens;
+mod ui;
 mod users;
 mod v0;
 mod v0_put;
+mod values;
 mod versions;
 mod visible;
 mod wallets;
+mod witnesses;
+mod witnesses_public;
 
-use crate::api;
-use crate::error::{Error, Kind};
-use crate::features::{self, dav, mail, values, witnesses};
-use crate::http::access::Need;
+use crate::dav;
+use crate::http::answer;
 use crate::http::auth::Guard;
 use crate::http::forward::Sender;
+use crate::http::offers::Offers;
+use crate::http::openapi;
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, json, openapi};
-use crate::node::Node;
+use axum::Extension;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use std::sync::{Arc, LazyLock};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::name::BucketName;
+use wizefs_api::problem::Action;
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
+
+/// What the routes of one node keep in memory. All its listeners share it, and each request has it as an extension.
+#[derive(Default)]
+pub struct RouteState {
+    pub(crate) dav: dav::State,
+    exports: Offers<export::Request>,
+    archives: Offers<crate::ui::archive::Selection>,
+}
 
 /// All routes with their descriptions.
 fn routes() -> Routes {
@@ -70,7 +97,16 @@ fn routes() -> Routes {
         .merge(v0::routes())
         .merge(nodes::routes())
         .merge(stake::routes())
-        .merge(features::routes())
+        .merge(mail::routes())
+        .merge(export::routes())
+        .merge(health::routes())
+        .merge(offsite::routes())
+        .merge(shards::routes())
+        .merge(sites::routes())
+        .merge(tokens::routes())
+        .merge(ui::routes())
+        .merge(values::routes())
+        .merge(witnesses::routes())
         .merge(proofs::routes())
         .merge(chain::routes())
 }
@@ -84,29 +120,31 @@ fn private_routes() -> Routes {
 }
 
 /// All routes, for callers that need no further check: the socket's owner and this process itself.
-pub(crate) fn router(node: Arc<Node>) -> Router {
-    let routes = all(&node, Sender::Client).merge(private_routes().router(&node, Sender::Client));
+pub fn router(node: Arc<Node>, state: &Arc<RouteState>) -> Router {
+    let routes = all(&node, state, Sender::Client).merge(private_routes().router(&node, Sender::Client));
     middleware::private(routes, node)
 }
 
 /// All routes for TCP. Requests that a foreign web page caused are refused, and slow ones are cut off.
-pub(crate) fn public_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
-    middleware::public(all(&node, Sender::Client), node, guard, "rest")
+pub(crate) fn public_router(node: Arc<Node>, state: &Arc<RouteState>, guard: Arc<Guard>) -> Router {
+    middleware::public(all(&node, state, Sender::Client), node, guard, "rest")
 }
 
 /// The routes for requests that other nodes pass on.
-pub(crate) fn home_router(node: &Arc<Node>) -> Router {
-    all(node, Sender::Peer).with_state(Arc::clone(node))
+pub(crate) fn home_router(node: &Arc<Node>, state: &Arc<RouteState>) -> Router {
+    all(node, state, Sender::Peer).with_state(Arc::clone(node))
 }
 
-fn all(node: &Arc<Node>, sender: Sender) -> Router<Arc<Node>> {
-    let others = move |State(node): State<Arc<Node>>, request: Request| async move {
+fn all(node: &Arc<Node>, state: &Arc<RouteState>, sender: Sender) -> Router<Arc<Node>> {
+    let others = move |State(node): State<Arc<Node>>,
+                       Extension(state): Extension<Arc<RouteState>>,
+                       request: Request| async move {
         match dav::is_dav(request.uri().path()) {
-            true => dav::serve(node, sender, request).await.into_response(),
+            true => dav::serve(node, &state.dav, sender, request).await.into_response(),
             false => unknown_route(request.uri().clone()).await.into_response(),
         }
     };
-    routes().router(node, sender).fallback(others)
+    routes().router(node, sender).fallback(others).layer(Extension(Arc::clone(state)))
 }
 
 /// Published sites, the card, the boxes and the witness, for everybody.
@@ -115,8 +153,8 @@ pub(crate) fn site_router(node: Arc<Node>, guard: Arc<Guard>) -> Router {
         let (node, guard) = (Arc::clone(&node), Arc::clone(&guard));
         async move {
             match request.uri().path() {
-                path if mail::is_public(path) => mail::serve_public(node, request).await,
-                path if witnesses::is_public(path) => witnesses::serve_public(node, request).await,
+                path if mail_public::is_public(path) => mail_public::serve_public(node, request).await,
+                path if wizefs_audit::witnesses::is_public(path) => witnesses_public::serve_public(node, request).await,
                 _ => middleware::site(node, guard.site(request.headers()), request).await,
             }
         }
@@ -150,12 +188,12 @@ async fn version() -> &'static str {
 }
 
 async fn stop(State(node): State<Arc<Node>>) -> Response {
-    node.request_stop();
+    node.runner.request_stop();
     json(&api::Stopping { v: api::V, stopping: true })
 }
 
 async fn stay(State(node): State<Arc<Node>>) -> Response {
-    node.stay();
+    node.mounts.stay();
     json(&api::Staying { v: api::V, staying: true })
 }
 
@@ -174,9 +212,9 @@ async fn run_due(State(node): State<Arc<Node>>) -> Response {
 
 async fn samples() -> Response {
     answer(|| {
-        let actions = crate::problem::Action::samples(&crate::name::BucketName::new("docs")?);
+        let actions = Action::samples(&BucketName::new("docs")?);
         let commands = Vec::from_iter(actions.iter().map(ToString::to_string));
-        Ok(serde_json::json!({"warning_list": crate::warning::samples(), "actions": actions, "commands": commands}))
+        Ok(serde_json::json!({"warning_list": wizefs_api::warning::samples(), "actions": actions, "commands": commands}))
     })
     .await
 }

@@ -2,11 +2,6 @@
 //!
 //! The certificate is in `<root>/tls`. wizefs creates it unless you put one there. Clients know it by its fingerprint.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::pasted;
-use crate::root::Root;
-use crate::text_file;
 use rcgen::{CertificateParams, DnType, KeyPair};
 use sha2::{Digest, Sha256};
 use std::fs::{self, DirBuilder, OpenOptions};
@@ -18,6 +13,11 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::text_file;
 use zeroize::Zeroizing;
 
 /// The minimum length of a token, because a client can guess as fast as the node answers.
@@ -57,7 +57,7 @@ pub(super) fn load(root: &Root) -> Result<(TlsAcceptor, String)> {
     let fingerprint = shown(&Sha256::digest(first));
     private(&key)?;
     let secret = PrivateKeyDer::from_pem_slice(pem(&key)?.as_bytes()).map_err(|e| unreadable(&key, &e))?;
-    let config = ServerConfig::builder_with_provider(crate::web::tls_provider())
+    let config = ServerConfig::builder_with_provider(wizefs_web::tls_provider())
         .with_safe_default_protocol_versions()
         .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, secret));
     let mut config = config.map_err(|e| unreadable(&certificate, &e))?;
@@ -71,7 +71,7 @@ pub(super) fn expiry(root: &Root) -> Result<jiff::Timestamp> {
     let unusable =
         || Error::new(Kind::ConfigParse, format!("{} has no certificate with an expiry date", path.display()));
     let certificate = CertificateDer::from_pem_slice(pem(&path)?.as_bytes()).map_err(|_| unusable())?;
-    crate::time_stamp::expiry(&certificate).map_err(|_| unusable())
+    wizefs_evidence::time_stamp::expiry(&certificate).map_err(|_| unusable())
 }
 
 /// The same for gRPC, which uses only HTTP/2.
@@ -128,7 +128,8 @@ fn make(folder: &Path, names: &[String]) -> Result<()> {
 /// [`Kind::ConfigOpen`] if other users may read it; [`Kind::ConfigParse`] if it is too short.
 pub(crate) fn token(file: &Path) -> Result<String> {
     if !file.exists() {
-        let bytes = crate::random::bytes::<32>().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
+        let bytes =
+            wizefs_api::random::bytes::<32>().map_err(|e| Error::io(Kind::Internal, "cannot make a token", &e))?;
         write_private(file, format!("{}\n", api::hex(&bytes)).as_bytes())?;
     }
     private(file)?;

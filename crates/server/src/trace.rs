@@ -3,8 +3,6 @@
 //! It goes to the journal if systemd reads stderr, to `node.log` for a node in the background, and otherwise to stderr. Both can
 //! change while the node runs.
 
-use crate::error::{Error, Kind, Result};
-use crate::name::escape;
 use parking_lot::Mutex;
 use rustix::fs::{Mode, OFlags};
 use std::fs::File;
@@ -18,6 +16,8 @@ use tracing_subscriber::filter::{LevelFilter, filter_fn};
 use tracing_subscriber::layer::{Context, SubscriberExt};
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Layer, Registry, reload};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::escape;
 
 /// The levels that SIGUSR2 selects in turn, after the one from the start.
 const LOUDER: [&str; 2] = ["debug,hyper_util=info,hyper=info,h2=info", "trace,hyper_util=info,hyper=info,h2=info"];
@@ -155,7 +155,7 @@ pub fn filter() -> String {
 ///
 /// # Errors
 /// [`Kind::Usage`] if it is not valid.
-pub(crate) fn set_filter(text: &str) -> Result<()> {
+pub fn set_filter(text: &str) -> Result<()> {
     let filter = parse(text)?;
     match SETTING.get() {
         Some(setting) => setting.handle.reload(filter).map_err(|e| refused(text, &e)),

@@ -1,10 +1,10 @@
 //! Which users of this machine may use the ports of a node: its own user, root, those in `<root>/users`, and those of `--user`.
 
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
-use crate::text_file;
 use std::io::ErrorKind;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::text_file;
 
 /// Everybody.
 const ALL: &str = "*";

@@ -1,15 +1,14 @@
 //! What each request needs to know about the files of a site. It is read once for each content.
 
-use super::Sites;
-use super::redirects::{self, Redirects};
-use crate::error::Result;
-use crate::name::{BucketName, bucket_path};
+use crate::Sites;
+use crate::redirects::{self, Redirects};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::io::Read;
 use std::sync::Arc;
-use wizefs_fs::FsError;
-use wizefs_fs::{BucketPath, FoundKind};
+use wizefs_api::error::Result;
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_fs::{BucketPath, FoundKind, FsError};
 
 /// The bytes at the beginning of a text that show its encoding.
 const SNIFFED_BYTES: u64 = 64 << 10;
@@ -20,27 +19,21 @@ const MAX_RULES: usize = 64;
 const MAX_ENCODINGS: usize = 10_000;
 
 /// Results by the hash of the content that they come from.
-type Known<T> = Mutex<HashMap<String, T>>;
+pub(crate) type Known<T> = Mutex<HashMap<String, T>>;
 
-#[derive(Default)]
-pub(crate) struct State {
-    rules: Known<Arc<Redirects>>,
-    encodings: Known<bool>,
-}
-
-impl Sites<'_> {
+impl Sites {
     /// The rules of a site. If the file cannot be read, there are none.
-    pub(super) fn rules(&self, name: &BucketName) -> Arc<Redirects> {
+    pub fn rules(&self, name: &BucketName) -> Arc<Redirects> {
         let parse = |text: &[u8]| match text.len() as u64 > redirects::MOST_BYTES {
             true => Arc::default(),
-            false => Arc::new(Redirects::parse(&crate::text_file::trimmed(text))),
+            false => Arc::new(Redirects::parse(&wizefs_datadir::text_file::trimmed(text))),
         };
         let read = || -> Result<Arc<Redirects>> {
             let path = bucket_path(redirects::FILE.as_bytes())?;
-            if self.node.kind_at(name, &path)? != Some(FoundKind::File) {
+            if self.files.kind_at(name, &path)? != Some(FoundKind::File) {
                 return Ok(Arc::default());
             }
-            self.remembered((&self.state.rules, MAX_RULES), (name, &path), redirects::MOST_BYTES + 1, parse)
+            self.remembered((&self.rules, MAX_RULES), (name, &path), redirects::MOST_BYTES + 1, parse)
         };
         read()
             .inspect_err(|error| tracing::warn!(site = %name, "its _redirects cannot be read: {error}"))
@@ -48,9 +41,9 @@ impl Sites<'_> {
     }
 
     /// Whether a file is a text that is not in UTF-8. If it cannot be read, its reply says so.
-    pub(super) fn has_other_encoding(&self, name: &BucketName, path: &BucketPath) -> bool {
+    pub fn has_other_encoding(&self, name: &BucketName, path: &BucketPath) -> bool {
         let is_text = mime_guess::from_path(path.to_string()).first().is_some_and(|media| media.type_() == "text");
-        let known = (&self.state.encodings, MAX_ENCODINGS);
+        let known = (&self.encodings, MAX_ENCODINGS);
         is_text && self.remembered(known, (name, path), SNIFFED_BYTES, is_other_encoding).unwrap_or(false)
     }
 
@@ -62,11 +55,11 @@ impl Sites<'_> {
         bytes: u64,
         make: impl FnOnce(&[u8]) -> T,
     ) -> Result<T> {
-        let tag = self.node.recorded(name, path)?.tag();
+        let tag = self.files.recorded(name, path)?.tag();
         if let Some(value) = known.lock().get(&tag) {
             return Ok(value.clone());
         }
-        let ((recorded, content), mut text) = (self.node.get(name, path)?, Vec::new());
+        let ((recorded, content), mut text) = (self.files.get(name, path)?, Vec::new());
         content.reader().take(bytes).read_to_end(&mut text).map_err(FsError::from)?;
         let (value, mut known) = (make(&text), known.lock());
         if known.len() >= most {

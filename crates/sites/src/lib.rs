@@ -3,55 +3,70 @@
 //! `wizefs.conf` notes which buckets are sites. Programs outside the node fill them through the ordinary routes for files.
 
 mod cache;
-mod pages;
-pub(crate) mod redirects;
-mod routes;
+pub mod redirects;
 mod upload;
 
-pub(super) use cache::State;
-pub(crate) use pages::{NO_SITE, WHY, serve};
-pub(super) use routes::routes;
-pub(super) use upload::sweep;
+pub use upload::sweep;
 
-use crate::api::{self, Site, SiteChange, SiteNote};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::buckets::conf::bucket_id;
+use cache::Known;
+use redirects::Redirects;
+use std::sync::Arc;
+use wizefs_admin::lifecycle::Lifecycle;
+use wizefs_admin::services::Admin;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, Site, SiteChange, SiteNote};
+use wizefs_datadir::root::Root;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::catalog::Catalog;
+use wizefs_storage::catalog::conf::bucket_id;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::live_config::LiveConfig;
+use wizefs_storage::services::Storage;
 
-/// Whether everybody may read a file, or enter a folder, with these permission bits. A web server serves nothing else.
-pub(crate) fn is_public(mode: u32, is_folder: bool) -> bool {
-    let needed = if is_folder { 0o001 } else { 0o004 };
-    mode & needed != 0
+/// The buckets that are published as sites.
+pub struct Sites {
+    root: Root,
+    live_config: Arc<LiveConfig>,
+    catalog: Arc<Catalog>,
+    buckets: Arc<OpenBuckets>,
+    files: Arc<Files>,
+    lifecycle: Arc<Lifecycle>,
+    rules: Known<Arc<Redirects>>,
+    encodings: Known<bool>,
 }
 
-/// The sites of a node.
-pub(crate) struct Sites<'a> {
-    node: &'a Node,
-    state: &'a State,
-}
-
-impl<'a> Sites<'a> {
-    pub(crate) fn of(node: &'a Node) -> Sites<'a> {
-        Sites { node, state: &node.features().sites }
+impl Sites {
+    pub fn new(storage: &Storage, folders: &Folders, admin: &Admin) -> Arc<Sites> {
+        Arc::new(Sites {
+            root: storage.root.clone(),
+            live_config: Arc::clone(&storage.live_config),
+            catalog: Arc::clone(&storage.catalog),
+            buckets: Arc::clone(&storage.buckets),
+            files: Arc::clone(&folders.files),
+            lifecycle: Arc::clone(&admin.lifecycle),
+            rules: Known::default(),
+            encodings: Known::default(),
+        })
     }
 
     /// The site of this name, if browsers may have it.
-    pub(crate) fn served_site(&self, name: &BucketName) -> Option<SiteNote> {
-        self.node.with_confs(|confs| confs.get(name)?.site.clone()).filter(|note| note.served)
+    pub fn served_site(&self, name: &BucketName) -> Option<SiteNote> {
+        self.catalog.with_confs(|confs| confs.get(name)?.site.clone()).filter(|note| note.served)
     }
 
     /// The served copy of the site at this address.
-    pub(crate) fn copy_of(&self, from: &str) -> Option<BucketName> {
-        self.node.with_confs(|confs| {
+    pub fn copy_of(&self, from: &str) -> Option<BucketName> {
+        self.catalog.with_confs(|confs| {
             let is_it = |note: &SiteNote| note.served && note.from.as_deref() == Some(from);
             confs.iter().find(|(_, conf)| conf.site.as_ref().is_some_and(is_it)).map(|(name, _)| name.clone())
         })
     }
 
     /// All sites, also those that are not served now.
-    pub(crate) fn sites(&self) -> api::Sites {
-        let notes: Vec<_> = self.node.with_confs(|confs| {
+    pub fn sites(&self) -> api::Sites {
+        let notes: Vec<_> = self.catalog.with_confs(|confs| {
             confs.iter().filter_map(|(name, conf)| Some((name.clone(), conf.site.clone()?))).collect()
         });
         let sites = notes.into_iter().map(|(name, note)| self.site(name, note)).collect();
@@ -59,7 +74,7 @@ impl<'a> Sites<'a> {
     }
 
     fn site(&self, name: BucketName, note: SiteNote) -> Site {
-        let listeners = self.node.listeners();
+        let listeners = self.live_config.listeners();
         let scheme = if listeners.rest.is_some() && listeners.fingerprint.is_some() { "https" } else { "http" };
         let url = listeners
             .rest
@@ -73,23 +88,23 @@ impl<'a> Sites<'a> {
     /// # Errors
     /// [`Kind::BucketName`] if the name cannot be a host name; [`Kind::BucketExists`] if the caller wants to fill a bucket that
     /// was made for something else; [`Kind::BucketUnknown`]; [`Kind::Unsupported`] if it is encrypted.
-    pub(crate) fn change_site(&self, name: &BucketName, change: &SiteChange) -> Result<api::SiteChanged> {
+    pub fn change_site(&self, name: &BucketName, change: &SiteChange) -> Result<api::SiteChanged> {
         if !name.is_host_name() {
             let text = format!("{name} cannot be the name of a site, because it becomes a part of a host name");
             return Err(Error::new(Kind::BucketName, text).hint("use 1 to 63 of the characters a-z 0-9 -"));
         }
-        if change.fill && !self.node.bucket_state(name).0 {
+        if change.fill && !self.buckets.bucket_state(name).0 {
             let site = SiteNote { filled: true, from: change.from.clone(), ..SiteNote::default() };
-            self.node.create(&api::Create { site: Some(site), ..api::Create::new(name.clone()) }, &mut |_| {
+            self.lifecycle.create(&api::Create { site: Some(site), ..api::Create::new(name.clone()) }, &mut |_| {
                 std::ops::ControlFlow::Continue(())
             })?;
         }
-        let note = self.node.update_conf(name, |conf| {
+        let note = self.catalog.update_conf(name, |conf| {
             let mut note = conf.site.take().unwrap_or_default();
             if change.fill {
                 refuse_other(name, &note, change)?;
             }
-            if self.node.is_encrypted(&bucket_id(conf)?)? {
+            if self.catalog.is_encrypted(&bucket_id(conf)?)? {
                 let text = format!("{name} is encrypted, and a site can be read by everybody who reaches it");
                 return Err(Error::new(Kind::Unsupported, text).hint("publish a folder of it under another name"));
             }
@@ -109,8 +124,8 @@ impl<'a> Sites<'a> {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`] if there is no site of this name.
-    pub(crate) fn end_site(&self, name: &BucketName) -> Result<api::SiteChanged> {
-        let note = self.node.update_conf(name, |conf| {
+    pub fn end_site(&self, name: &BucketName) -> Result<api::SiteChanged> {
+        let note = self.catalog.update_conf(name, |conf| {
             let Some(mut note) = conf.site.take() else {
                 let error = Error::new(Kind::BucketUnknown, format!("{name} is not a site"));
                 return Err(error.hint("wizefs publish shows how to make one: wizefs publish --help"));
@@ -122,6 +137,12 @@ impl<'a> Sites<'a> {
         })?;
         Ok(api::SiteChanged { v: api::V, site: self.site(name.clone(), note) })
     }
+}
+
+/// Whether everybody may read a file, or enter a folder, with these permission bits. A web server serves nothing else.
+pub fn is_public(mode: u32, is_folder: bool) -> bool {
+    let needed = if is_folder { 0o001 } else { 0o004 };
+    mode & needed != 0
 }
 
 /// Refuse to fill a bucket of the user, and to mix a copy with a site that was published here.

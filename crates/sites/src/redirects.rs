@@ -1,12 +1,12 @@
 //! `_redirects` of a site: where to find pages that have moved. The format is Netlify's, without proxies, other hosts and conditions.
 
-use crate::api::url::{segment, segments};
 use percent_encoding::{CONTROLS, percent_decode_str, utf8_percent_encode};
+use wizefs_api::url::{segment, segments};
 
 /// The name of the file at the top of a site.
-pub(crate) const FILE: &str = "_redirects";
+pub const FILE: &str = "_redirects";
 /// The most bytes of it that are read.
-pub(crate) const MOST_BYTES: u64 = 1 << 20;
+pub const MOST_BYTES: u64 = 1 << 20;
 /// The statuses that a rule may give. 200 shows the other page at the old address.
 const STATUSES: [u16; 9] = [200, 301, 302, 303, 307, 308, 404, 410, 451];
 
@@ -23,10 +23,10 @@ struct Rule {
 }
 
 /// Where a rule leads.
-pub(crate) struct Route {
-    pub(crate) to: String,
-    pub(crate) status: u16,
-    pub(crate) is_forced: bool,
+pub struct Route {
+    pub to: String,
+    pub status: u16,
+    pub is_forced: bool,
 }
 
 /// Placeholders, and the encoded text that they stand for.
@@ -44,15 +44,15 @@ enum Part {
 
 /// The rules of a site.
 #[derive(Debug, Default)]
-pub(crate) struct Redirects {
+pub struct Redirects {
     rules: Vec<Rule>,
     /// The numbers of the lines that are not understood, from 1. They have no effect.
-    pub(crate) odd_lines: Vec<usize>,
+    pub odd_lines: Vec<usize>,
 }
 
 impl Redirects {
     /// Read the text of the file.
-    pub(crate) fn parse(text: &str) -> Redirects {
+    pub fn parse(text: &str) -> Redirects {
         let mut found = Redirects::default();
         for (number, line) in (1..).zip(text.lines()) {
             let words: Vec<&str> = line.split_whitespace().take_while(|word| !word.starts_with('#')).collect();
@@ -66,7 +66,7 @@ impl Redirects {
     }
 
     /// Where the first rule for this encoded path leads. The query is passed on, unless the rule deals with it.
-    pub(crate) fn lookup(&self, path: &str, query: &str) -> Option<Route> {
+    pub fn lookup(&self, path: &str, query: &str) -> Option<Route> {
         let decoded = percent_decode_str(path).decode_utf8().ok()?;
         let parts: Vec<&str> = decoded.split('/').filter(|part| !part.is_empty()).collect();
         self.rules.iter().find_map(|rule| {
@@ -227,7 +227,7 @@ mod tests {
 
     #[test]
     fn a_rule_that_is_not_utf8_is_reported_and_such_a_comment_is_not() {
-        let rules = Redirects::parse(&crate::text_file::trimmed(b"# f\xfcr alle\n/\xfcber /about\n/a /b\n"));
+        let rules = Redirects::parse(&wizefs_datadir::text_file::trimmed(b"# f\xfcr alle\n/\xfcber /about\n/a /b\n"));
         assert_eq!(rules.odd_lines, [2]);
     }
 }

@@ -1,11 +1,7 @@
 //! Sites that arrive in a request. The files wait in a folder until all are there, so a broken upload changes no page. Then
 //! `wizefs publish` takes that folder, so the interface and the command make the same site.
 
-use super::Sites;
-use crate::api::{self, ErrorBody};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, escape};
-use crate::root::Root;
+use crate::Sites;
 use rustix::process::{Signal, set_parent_process_death_signal};
 use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, File};
@@ -15,22 +11,26 @@ use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, escape};
+use wizefs_api::{self as api, ErrorBody};
+use wizefs_datadir::root::Root;
 use wizefs_fs::BucketPath;
 
 /// The files of a site that have arrived. They are removed when this is dropped.
-pub(crate) struct SiteUpload {
+pub struct SiteUpload {
     root: PathBuf,
     name: BucketName,
     folder: PathBuf,
 }
 
-impl Sites<'_> {
+impl Sites {
     /// Begin to receive the files of a site.
-    pub(crate) fn upload_site(&self, name: BucketName) -> Result<SiteUpload> {
-        let all = uploads(self.node.root());
+    pub fn upload_site(&self, name: BucketName) -> Result<SiteUpload> {
+        let all = uploads(&self.root);
         let folder = all.join(name.as_str());
         match DirBuilder::new().recursive(true).mode(0o700).create(&all).and_then(|()| fs::create_dir(&folder)) {
-            Ok(()) => Ok(SiteUpload { root: self.node.root().path().to_owned(), name, folder }),
+            Ok(()) => Ok(SiteUpload { root: self.root.path().to_owned(), name, folder }),
             Err(e) if e.kind() == ErrorKind::AlreadyExists => {
                 Err(Error::new(Kind::Busy, format!("the site {name} is being uploaded")).hint("try again later"))
             }
@@ -41,7 +41,7 @@ impl Sites<'_> {
 
 impl SiteUpload {
     /// Receive one file.
-    pub(crate) fn add(&self, path: &BucketPath, content: &mut dyn Read) -> Result<()> {
+    pub fn add(&self, path: &BucketPath, content: &mut dyn Read) -> Result<()> {
         let place = self.folder.join(OsStr::from_bytes(path.as_bytes()));
         let file = fs::create_dir_all(place.parent().unwrap_or(&self.folder)).and_then(|()| File::create_new(&place));
         let failed =
@@ -51,7 +51,7 @@ impl SiteUpload {
     }
 
     /// Replace the site by the files that have arrived.
-    pub(crate) fn publish(&self, base: Option<&str>) -> Result<api::Published> {
+    pub fn publish(&self, base: Option<&str>) -> Result<api::Published> {
         let mut command = Command::new("/proc/self/exe");
         command.arg("--root").arg(&self.root).args(["--json", "publish"]);
         command.args(base.map(|base| format!("--base={base}"))).arg("--").arg(&self.folder).arg(self.name.as_str());
@@ -84,7 +84,7 @@ fn uploads(root: &Root) -> PathBuf {
 }
 
 /// Remove the uploads that a crash interrupted.
-pub(crate) fn sweep(root: &Root) {
+pub fn sweep(root: &Root) {
     remove(&uploads(root));
 }
 

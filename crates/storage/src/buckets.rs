@@ -1,145 +1,118 @@
 //! Opens, checks and closes buckets.
 
-pub(super) mod backing;
-pub(crate) mod conf;
-pub(crate) mod create;
-mod deleted;
-pub(super) mod encryption;
-pub(super) mod findings;
-pub(super) mod identity;
+pub mod check_times;
+pub(crate) mod durability;
+pub mod encryption;
+mod exclusions;
+pub mod findings;
+pub mod follower;
+pub mod identity;
 mod idle;
-pub(super) mod imports;
-pub(super) mod kept;
-mod notices;
-pub(crate) mod removal;
-pub(super) mod rescue;
+pub(crate) mod mounted;
+pub mod notices;
+pub mod open_bucket;
+pub mod replaced;
+pub mod rights;
+mod sink;
+pub mod snapshots;
+mod status;
+pub mod stored;
+pub mod waiting;
+mod warnings;
+mod watches;
 
-use super::copies::Copies;
-use super::mounts::{in_place, mountpoint};
-use super::{Node, OpenBucket};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName, pasted};
-use crate::registry::BucketConf;
-use conf::bucket_id;
+use crate::catalog::conf::bucket_id;
+use crate::catalog::{Catalog, backing, mountpoint};
+use crate::chain::Chain;
+use crate::chain::consensus::Consensus;
+use crate::migrations::Migrations;
+use crate::repositories::Repositories;
 use identity::Backing;
+use open_bucket::OpenBucket;
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use rustix::io::Errno;
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_api::warning::Warning;
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::root::Root;
 use wizefs_fs::lz::has_stage;
 use wizefs_fs::sealed::SealedBucket;
 use wizefs_fs::{AnyBucket, BucketOptions, Durability, LoopbackBucket, LzBucket, ZipBucket, ZipOptions};
-use wizefs_ledger::BucketId;
+use wizefs_ledger::{BucketId, Ledger};
+use wizefs_runner::Runner;
 
 /// How long to wait for current users before a bucket is closed or reopened. An upload lasts as long as its client likes, and a
 /// longer wait would block the whole node.
 const USERS_PATIENCE: Duration = Duration::from_secs(5);
 
-/// What a bucket promises while it is open.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Promises {
-    pub(super) durability: api::Durability,
-    pub(super) read_only: bool,
-    pub(super) exclusive: bool,
+/// Opens, unlocks and closes buckets, and knows the state of those that are open.
+pub struct OpenBuckets {
+    root: Root,
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    consensus: Arc<dyn Consensus>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    migrations: Arc<Migrations>,
+    repositories: Arc<Repositories>,
+    /// Buckets in use. Each is opened when it is first needed.
+    pub open: Mutex<BTreeMap<BucketName, Arc<OpenBucket>>>,
+    /// The keys of encrypted buckets, while these are open.
+    pub(crate) unlocked: Mutex<BTreeMap<BucketName, encryption::Unlocked>>,
+    /// One bucket is opened at a time.
+    pub(crate) opening: Mutex<()>,
+    /// Lazily unmounted buckets, which programs may still use.
+    pub(crate) detached: Mutex<Vec<(BucketName, wizefs_fs::Mount)>>,
+    checks: findings::Checks,
+    /// What the last rescue or takeover of a bucket has to say.
+    pub warnings: Mutex<BTreeMap<BucketName, Vec<Warning>>>,
+    /// The keys with which the past of a bucket is open, although the bucket may be deleted.
+    past_keys: Mutex<Vec<Weak<encryption::PastKeys>>>,
 }
 
-impl Promises {
-    /// The promises of a bucket that is not mounted.
-    pub(super) const NONE: Promises =
-        Promises { durability: api::Durability::Relaxed, read_only: false, exclusive: false };
-}
+impl OpenBuckets {
+    pub(crate) fn new(
+        root: &Root,
+        ledger: &Arc<Ledger>,
+        runner: &Arc<Runner>,
 
-impl Node {
-    /// The names of all buckets, sorted.
-    pub(crate) fn bucket_names(&self) -> Vec<BucketName> {
-        self.registry.lock().names().cloned().collect()
-    }
-
-    /// Whether a bucket of that name exists, and whether it is mounted.
-    pub(crate) fn bucket_state(&self, name: &BucketName) -> (bool, bool) {
-        let created = self.registry.lock().contains(name);
-        (created, created && self.mount_state(name).0 == api::MountState::Mounted)
-    }
-
-    /// Check structure and mount state, without reading file contents.
-    ///
-    /// # Errors
-    /// [`Kind::BucketUnknown`], and configuration that cannot be read.
-    pub(crate) fn check(&self, name: &BucketName) -> Result<api::Checked> {
-        let status = self.bucket_status(name)?;
-        let (conf, damage) = self.conf_or_known(name)?;
-        let mut problems: Vec<String> = self.flaws(&status)?.into_iter().map(|flaw| flaw.message).collect();
-        if let (Some(first), Some(hint)) = (problems.first_mut(), damage.and_then(|error| error.hint)) {
-            *first += &format!(": {hint}");
-        }
-        if !self.is_in_place(&conf) && !backing::is_there(&conf)? {
-            problems.push(format!("the backing {} is missing", conf.originpath.display()));
-        } else if let Some(problem) = super::health::inspect_identity(self, &conf) {
-            problems.push(problem.message);
-        }
-        problems.extend(super::health::blockers(self).into_iter().take(1).map(|problem| problem.message));
-        let days_after_deletion = super::versions::Versions::of(self).days_after_deletion(&bucket_id(&conf)?);
-        let BucketConf { originpath: backing, adopted, .. } = conf;
-        Ok(api::Checked {
-            v: api::V,
-            ok: problems.is_empty(),
-            bucket: status,
-            backing,
-            adopted,
-            days_after_deletion,
-            problems,
+        chain: &Arc<Chain>,
+        catalog: &Arc<Catalog>,
+        migrations: &Arc<Migrations>,
+        repositories: &Arc<Repositories>,
+    ) -> Arc<OpenBuckets> {
+        Arc::new(OpenBuckets {
+            root: root.clone(),
+            ledger: Arc::clone(ledger),
+            runner: Arc::clone(runner),
+            consensus: Arc::clone(&chain.consensus),
+            chain: Arc::clone(chain),
+            catalog: Arc::clone(catalog),
+            migrations: Arc::clone(migrations),
+            repositories: Arc::clone(repositories),
+            open: Mutex::default(),
+            unlocked: Mutex::default(),
+            opening: Mutex::default(),
+            detached: Mutex::default(),
+            checks: findings::Checks::default(),
+            warnings: Mutex::default(),
+            past_keys: Mutex::default(),
         })
-    }
-
-    /// What is wrong with the description and the mount of a bucket, each with its remedy. A damaged description comes first.
-    pub(super) fn flaws(&self, status: &api::BucketStatus) -> Result<Vec<Error>> {
-        let name = &status.origin;
-        let (conf, damage) = self.conf_or_known(name)?;
-        let mut flaws = Vec::from_iter(damage);
-        let mut add = |message: &str, remedy: &str| flaws.push(Error::new(Kind::Failed, message).hint(remedy));
-        let mount = self.mount_hint(name);
-
-        if let Some(import) = &status.importing {
-            let encrypt = if status.locked.is_some() { " --encrypt" } else { "" };
-            add("the import is unfinished", &format!("wizefs create {name}{encrypt} --from {}", pasted(&import.from)));
-        }
-
-        match self.ledger.bucket(&bucket_id(&conf)?)? {
-            None => add("the ledger does not know this bucket", "restore the ledger that belongs to this root"),
-            Some(known) if known.record.closed => {
-                add(
-                    "according to the ledger, it was deleted",
-                    &format!("if you do not need its files: wizefs delete {name}"),
-                );
-            }
-            Some(_) => {}
-        }
-
-        if status.locked == Some(true) && status.home.is_none() && self.has_unrecorded(name)? {
-            add("its node was killed, and the last changes are recorded when it is mounted", &mount);
-        }
-        if let (api::MountState::Stale, Some(place)) = (status.state, &status.mountpoint) {
-            add(&format!("there is a dead mount at {}, left by a node that was killed", place.display()), &mount);
-        }
-        if let Some(error) = self.cover_of(name) {
-            add(&error.message, &error.hint.unwrap_or_default());
-        }
-
-        let open = self.open.lock().get(name).cloned();
-        if let Some(trouble) = open.and_then(|bucket| bucket.fs_at_once()?.trouble()) {
-            add(&trouble, "remove the cause; then unmount the bucket, and mount it again");
-        }
-        Ok(flaws)
     }
 
     /// Rewrite the archive of an lz bucket without holes.
     ///
     /// # Errors
     /// [`Kind::Unsupported`] for the other kinds; [`Kind::NoSpace`], [`Kind::Archive`].
-    pub(crate) fn compact(&self, name: &BucketName) -> Result<api::Compacted> {
-        let conf = self.conf(name)?;
+    pub fn compact(&self, name: &BucketName) -> Result<api::Compacted> {
+        let conf = self.catalog.conf(name)?;
         if conf.kind()? != BucketKind::Lz {
             let text = format!("{name} is a {} bucket: only lz buckets can be compacted", conf.kind()?.as_str());
             return Err(Error::new(Kind::Unsupported, text));
@@ -147,7 +120,7 @@ impl Node {
         let before = std::fs::metadata(&conf.originpath).map_or(0, |found| found.len());
         let bucket = self.bucket(name)?;
         let compacted = bucket.fs()?.compact()?;
-        self.seal_or_keep()?;
+        self.chain.seal_or_keep()?;
         Ok(api::Compacted {
             v: api::V,
             bucket: name.clone(),
@@ -161,15 +134,15 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`], and whatever prevents opening the bucket.
-    pub(crate) fn bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
+    pub fn bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
         let bucket = self.stored_bucket(name)?;
         if bucket.is_locked || self.has_lost_key(&bucket) { Err(encryption::locked(name)) } else { Ok(bucket) }
     }
 
-    /// As [`Node::bucket`], also for the locked copy of an encrypted bucket. Its paths and contents are the stored ones.
-    pub(crate) fn stored_bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
+    /// As [`OpenBuckets::bucket`], also for the locked copy of an encrypted bucket. Its paths and contents are the stored ones.
+    pub fn stored_bucket(&self, name: &BucketName) -> Result<Arc<OpenBucket>> {
         let bucket = self.bucket_with(name, None)?;
-        if self.has_lost_key(&bucket) && !Copies::of(self).follows(&self.conf(name)?)? {
+        if self.has_lost_key(&bucket) && !self.catalog.follows(&self.catalog.conf(name)?)? {
             return Err(encryption::locked(name));
         }
         Ok(bucket)
@@ -189,7 +162,7 @@ impl Node {
         // Held while opening, so that no bucket is opened twice; not the table's own lock, because the sealer needs that.
         let _one_at_a_time = self.opening.lock();
         // Read this only now, because a delete may have been in progress before.
-        let conf = self.conf(name)?;
+        let conf = self.catalog.conf(name)?;
         let mut known = self.open.lock().get(name).cloned();
         if known.take_if(|bucket| self.is_outdated(bucket)).is_some()
             && let Err(error) = self.close_unopened(name)
@@ -224,7 +197,7 @@ impl Node {
         let bucket = Arc::new(OpenBucket {
             name: name.clone(),
             id,
-            is_locked: keys.is_none() && self.is_encrypted(&id)?,
+            is_locked: keys.is_none() && self.catalog.is_encrypted(&id)?,
             keys,
             fs: RwLock::new(fs),
             adopted: conf.adopted,
@@ -242,7 +215,7 @@ impl Node {
 
     /// Wait for a disk that hangs, without the lock that all other buckets need.
     pub(super) fn wait_for_disk(&self, name: &BucketName) {
-        let adopted = self.with_confs(|confs| confs.get(name).filter(|conf| conf.adopted).cloned());
+        let adopted = self.catalog.with_confs(|confs| confs.get(name).filter(|conf| conf.adopted).cloned());
         if let Some(conf) = adopted {
             let _reported_by_the_opening = rustix::fs::statvfs(&conf.originpath);
         }
@@ -259,13 +232,13 @@ impl Node {
     fn open_fs(&self, conf: &BucketConf, promises: Promises, recovered: &Mutex<u64>) -> Result<AnyBucket> {
         // Through a mount of wizefs, the bucket would read that mount and not its backing.
         if mountpoint::mounted_at(&mountpoint::real(&conf.originpath))? == mountpoint::MountedThere::Wizefs {
-            return Err(in_place::covered(&conf.originpath));
+            return Err(backing::covered(&conf.originpath));
         }
         Backing::of(self, conf).before_opening()?;
         // Opening writes to the disk. If it is nearly full, the ledger's reserve is released, so that files can still be removed.
         self.ledger.ease()?;
-        let sink = Copies::of(self).sink_of(conf)?;
-        let state = self.registry.lock().state_dir(&conf.origin);
+        let sink = self.sink_of(conf)?;
+        let state = self.catalog.registry.lock().state_dir(&conf.origin);
         let passphrase = conf.passfile.as_deref().map(backing::passphrase).transpose()?;
         if conf.kind()? == BucketKind::Zip {
             let opened = backing::unlock(passphrase.as_ref(), |passphrase| {
@@ -306,15 +279,15 @@ impl Node {
             let (bucket, recovery) = LoopbackBucket::open(options, sink)?;
             (AnyBucket::Loopback(bucket), recovery)
         };
-        super::versions::Versions::of(self).keep_losses_of(&bucket_id(conf)?, &fs);
+        self.repositories.keep_losses_of(&bucket_id(conf)?, &fs);
         let keys = || Ok(if let AnyBucket::Sealed(fs) = &fs { Some(Arc::clone(fs.keys())) } else { None });
-        super::exclusions::Exclusions::read(&self.ledger, &bucket_id(conf)?, keys)?.apply(&fs);
+        crate::exclusions::Exclusions::read(&self.ledger, &bucket_id(conf)?, keys)?.apply(&fs);
         *recovered.lock() += recovery.recovered + recovery.foreign;
         Ok(fs)
     }
 
     /// The open bucket with this id.
-    pub(super) fn open_bucket(&self, id: &BucketId) -> Option<Arc<OpenBucket>> {
+    pub fn open_bucket(&self, id: &BucketId) -> Option<Arc<OpenBucket>> {
         self.open.lock().values().find(|bucket| bucket.id == *id).cloned()
     }
 
@@ -322,12 +295,12 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Busy`] if that takes too long.
-    pub(super) fn close_bucket(&self, name: &BucketName) -> Result<()> {
+    pub fn close_bucket(&self, name: &BucketName) -> Result<()> {
         let _one_at_a_time = self.opening.lock();
         self.close_unopened(name)
     }
 
-    /// Like [`Node::close_bucket`], for a caller that holds the lock `opening`.
+    /// Like [`OpenBuckets::close_bucket`], for a caller that holds the lock `opening`.
     pub(super) fn close_unopened(&self, name: &BucketName) -> Result<()> {
         let Some(bucket) = self.open.lock().get(name).cloned() else { return Ok(()) };
         let fs = alone(&bucket)?;
@@ -343,6 +316,24 @@ impl Node {
         }
         Ok(closed?)
     }
+
+    pub fn open_buckets(&self) -> Vec<Arc<OpenBucket>> {
+        self.open.lock().values().cloned().collect()
+    }
+}
+
+/// What a bucket promises while it is open.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Promises {
+    pub(super) durability: api::Durability,
+    pub(super) read_only: bool,
+    pub(super) exclusive: bool,
+}
+
+impl Promises {
+    /// The promises of a bucket that is not mounted.
+    pub(super) const NONE: Promises =
+        Promises { durability: api::Durability::Relaxed, read_only: false, exclusive: false };
 }
 
 /// Lock the file system of a bucket for exclusive use.

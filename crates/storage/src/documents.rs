@@ -1,12 +1,14 @@
 //! Where documents are and were, as their owner sees it: one in the trash counts as deleted from the place that it came from.
 
-use super::special_names::{VIM_PROBE, database_of, is_in_trash, is_temporary, last_name};
-use crate::api::{self, EventKind as Shown};
-use crate::error::{Error, Result};
-use crate::node::files::ledger_paths::opened;
+pub(crate) mod special_names;
+
+use crate::ledger_paths::opened;
+use special_names::{VIM_PROBE, database_of, is_in_trash, is_temporary, last_name};
+use wizefs_api::error::{Error, Result};
+use wizefs_api::{self as api, EventKind as Shown};
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::{BucketKeys, opened_size};
-use wizefs_ledger::{Entry, Event, EventKind, FileBody, FileOp, Ledger, Logged, Past, TreePath};
+use wizefs_ledger::{BucketId, Entry, Event, EventKind, FileBody, FileOp, Ledger, Logged, Past, Put, TreePath};
 
 /// A file is followed through this many changes in the trash, and through as many trashed folders.
 const MAX_STEPS: usize = 32;
@@ -24,7 +26,7 @@ pub(super) struct Trashing {
 
 /// All paths are the stored ones.
 #[derive(Clone, Copy)]
-pub(crate) struct Documents<'a> {
+pub struct Documents<'a> {
     ledger: &'a Ledger,
     past: &'a Past,
     keys: Option<&'a BucketKeys>,
@@ -39,12 +41,12 @@ impl<'a> Documents<'a> {
         self.keys.map_or_else(|| stored.clone(), |keys| opened(keys, stored))
     }
 
-    pub(crate) fn is_in_trash(&self, stored: &TreePath) -> bool {
+    pub fn is_in_trash(&self, stored: &TreePath) -> bool {
         is_in_trash(self.opened(stored).as_bytes())
     }
 
     /// Whether the file at a path is, or last was, a lock file, a temporary file or a journal. A folder is none.
-    pub(in crate::node) fn is_temporary(&self, stored: &TreePath) -> Result<bool> {
+    pub(crate) fn is_temporary(&self, stored: &TreePath) -> Result<bool> {
         let opened = self.opened(stored);
         let is_probe = last_name(opened.as_bytes()) == VIM_PROBE;
         if !is_probe && !is_temporary(opened.as_bytes()) && self.database_of(stored)?.is_none() {
@@ -68,7 +70,7 @@ impl<'a> Documents<'a> {
         let opened = self.opened(stored);
         // These fail only for a name that no file can have.
         let Some(Ok(database)) = database_of(opened.as_bytes()).map(BucketPath::new) else { return Ok(None) };
-        let Ok(database) = super::stored_path(self.keys, &database) else { return Ok(None) };
+        let Ok(database) = crate::ledger_paths::stored_path(self.keys, &database) else { return Ok(None) };
 
         let last = self.past.entries_of(self.ledger, &database, 1)?.pop();
         Ok(last.is_some_and(|last| !last.entry.is_directory()).then_some(database))
@@ -94,7 +96,7 @@ impl<'a> Documents<'a> {
         let (ledger, past) = (self.ledger, self.past);
         for event in events {
             let logged = ledger.transaction_at(event.index)?;
-            let put = logged.as_ref().and_then(|logged| super::put_in(&past.bucket(), logged));
+            let put = logged.as_ref().and_then(|logged| put_in(&past.bucket(), logged));
             let Some((1.., Some(blake3))) = put.and_then(|put| put.content.file()) else { continue };
 
             let puts = past.puts_with_hash(ledger, &api::hex(&blake3))?;
@@ -277,5 +279,13 @@ impl<'a> Documents<'a> {
             None => return Ok(None),
         };
         Ok(Some(api::DocumentEvent { kind, document: event.map(|event| event.document) }))
+    }
+}
+
+/// The put that a transaction states in this bucket.
+pub(crate) fn put_in<'a>(id: &BucketId, logged: &'a Logged) -> Option<&'a Put> {
+    match &logged.transaction.as_ref()?.file().filter(|file| file.bucket == *id)?.op {
+        FileOp::Put(put) | FileOp::Accept(put) => Some(put),
+        _ => None,
     }
 }

@@ -5,19 +5,13 @@
 //!
 //! Every walk over a bucket asks this module. The recorder has only the present patterns.
 
-mod adoption;
-mod setting;
-
-pub(crate) use setting::{Excluder, checked};
-
-use super::{Node, OpenBucket};
-use crate::api::ExclusionsRecord;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::who::Records;
+use crate::chain::Chain;
+use crate::chain::attribution::Records;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::sync::Arc;
+use wizefs_api::ExclusionsRecord;
+use wizefs_api::error::Result;
 use wizefs_fs::Exclusion;
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_ledger::stake::records::EXCLUDE;
@@ -39,17 +33,17 @@ struct Setting {
 }
 
 /// A pattern, and from when until when it applied.
-pub(crate) type Period<'a> = (&'a str, u64, Option<u64>);
+pub type Period<'a> = (&'a str, u64, Option<u64>);
 
 /// All settings of a bucket, the oldest first. Paths are the stored ones.
 #[derive(Default)]
-pub(crate) struct Exclusions(Vec<Setting>);
+pub struct Exclusions(Vec<Setting>);
 
-fn key_prefix(id: &BucketId) -> Vec<u8> {
+pub(crate) fn key_prefix(id: &BucketId) -> Vec<u8> {
     [EXCLUDE, &id.0].concat()
 }
 
-fn sealed(keys: &BucketKeys, patterns: &[String]) -> String {
+pub(crate) fn sealed(keys: &BucketKeys, patterns: &[String]) -> String {
     let mut json = serde_json::to_vec(patterns).unwrap_or_default();
     json.resize(json.len().next_multiple_of(FILL), b' ');
     STANDARD.encode(keys.seal_value(LABEL, &json))
@@ -60,7 +54,7 @@ fn unsealed(keys: &BucketKeys, sealed: &str) -> Option<Vec<String>> {
 }
 
 /// What a record excludes. One that cannot be read excludes nothing.
-fn known(record: ExclusionsRecord, keys: Option<&Arc<BucketKeys>>) -> Option<(Vec<String>, Arc<Exclusion>)> {
+pub(crate) fn known(record: ExclusionsRecord, keys: Option<&Arc<BucketKeys>>) -> Option<(Vec<String>, Arc<Exclusion>)> {
     let patterns = match &record.sealed {
         Some(sealed) => unsealed(keys?, sealed)?,
         None => record.patterns,
@@ -73,22 +67,8 @@ fn known(record: ExclusionsRecord, keys: Option<&Arc<BucketKeys>>) -> Option<(Ve
 }
 
 impl Exclusions {
-    /// With the keys of the bucket, if it is unlocked.
-    pub(crate) fn of(node: &Node, id: &BucketId) -> Result<Exclusions> {
-        Exclusions::read(&node.ledger, id, || {
-            let bucket = node.ledger.bucket(id)?;
-            let name = bucket.map(|bucket| BucketName::new(bucket.record.name.as_str())).transpose()?;
-            // A bucket that was just locked has its keys until it is closed.
-            let last_keys = node.open_bucket(id).and_then(|bucket| bucket.keys.clone());
-            match name.filter(|_| last_keys.is_none()).map(|name| super::past::keys_of(node, &name, id)) {
-                Some(Err(Error { kind: Kind::Passphrase, .. })) | None => Ok(last_keys),
-                Some(keys) => keys,
-            }
-        })
-    }
-
     /// `keys` is called only if the bucket has a record.
-    pub(crate) fn read(
+    pub fn read(
         ledger: &wizefs_ledger::Ledger,
         id: &BucketId,
         keys: impl FnOnce() -> Result<Option<Arc<BucketKeys>>>,
@@ -131,17 +111,17 @@ impl Exclusions {
     }
 
     /// It rises whenever a path may stop being excluded.
-    pub(crate) fn round(&self) -> u64 {
+    pub fn round(&self) -> u64 {
         self.0.last().map_or(0, |setting| setting.round)
     }
 
     /// `None` without the key.
-    fn patterns(&self) -> Option<&[String]> {
+    pub(crate) fn patterns(&self) -> Option<&[String]> {
         self.0.last().map_or(Some(&[]), |setting| Some(&setting.known.as_ref()?.0))
     }
 
     /// Each pattern that the bucket has ever had.
-    pub(crate) fn periods(&self) -> Vec<Period<'_>> {
+    pub fn periods(&self) -> Vec<Period<'_>> {
         let mut periods: Vec<Period<'_>> = Vec::new();
         for Setting { time_us, known, .. } in &self.0 {
             let patterns = known.as_ref().map_or(&[][..], |(patterns, _)| patterns);
@@ -157,20 +137,13 @@ impl Exclusions {
         periods
     }
 
-    /// Tell the recorder of a bucket. One that is being opened asks for itself.
-    pub(crate) fn apply_to(&self, bucket: &OpenBucket) {
-        if let Some(fs) = bucket.fs_at_once() {
-            self.apply(&fs);
-        }
-    }
-
     pub(super) fn apply(&self, fs: &wizefs_fs::AnyBucket) {
         let has_patterns = self.patterns().is_some_and(|patterns| !patterns.is_empty());
         fs.exclude(self.exclusion_at(u64::MAX).filter(|_| has_patterns).cloned());
     }
 
     /// Whether a path is excluded now. This needs the key.
-    pub(crate) fn covers(&self, path: &[u8], is_folder: bool) -> bool {
+    pub fn covers(&self, path: &[u8], is_folder: bool) -> bool {
         self.covered_at(u64::MAX, path, is_folder)
     }
 
@@ -180,41 +153,41 @@ impl Exclusions {
     }
 
     /// Whether a restore or an export of a position leaves a path alone. Its content of then, or its present one, is not kept.
-    pub(crate) fn covered_then_or_now(&self, end: u64, path: &[u8], is_folder: bool) -> bool {
+    pub fn covered_then_or_now(&self, end: u64, path: &[u8], is_folder: bool) -> bool {
         self.covers(path, is_folder) || self.covered_at(end, path, is_folder)
     }
 
     /// Whether a recorded entry is excluded now.
-    pub(crate) fn covers_entry(&self, node: &Node, path: &[u8], entry: &Entry) -> Result<bool> {
+    pub fn covers_entry(&self, chain: &Chain, path: &[u8], entry: &Entry) -> Result<bool> {
         match entry.is_directory() {
             true => Ok(self.covers(path, true)),
-            false => self.covered_put(node, u64::MAX, path, &entry.content_txid()),
+            false => self.covered_put(chain, u64::MAX, path, &entry.content_txid()),
         }
     }
 
     /// Whether a content was excluded when it was replaced or removed.
-    pub(crate) fn covered_replaced(&self, node: &Node, row: &Replaced) -> Result<bool> {
-        self.covered_put(node, row.index, row.path.as_bytes(), &row.put)
+    pub(crate) fn covered_replaced(&self, chain: &Chain, row: &Replaced) -> Result<bool> {
+        self.covered_put(chain, row.index, row.path.as_bytes(), &row.put)
     }
 
     /// Whether the content of a put was excluded at a position, at which it had this path.
-    pub(crate) fn covered_put(&self, node: &Node, end: u64, path: &[u8], put: &TxId) -> Result<bool> {
+    pub(crate) fn covered_put(&self, chain: &Chain, end: u64, path: &[u8], put: &TxId) -> Result<bool> {
         let Some(setting) = self.at(end) else { return Ok(false) };
         if let Some((_, exclusion)) = &setting.known {
             return Ok(exclusion.covers(path, false));
         }
 
-        let Some(logged) = node.logged(put)? else { return Ok(false) };
+        let Some(logged) = chain.logged(put)? else { return Ok(false) };
         let mut records = Records::default();
-        let record = records.of(&node.attribution, &logged)?;
+        let record = records.of(&chain.ledger, &logged)?;
         Ok(record.is_some_and(|record| record.by.iter().any(|actor| actor.excluded == Some(setting.round))))
     }
 
     /// Keep the entries that are not excluded now.
-    pub(crate) fn included(&self, node: &Node, entries: Vec<(TreePath, Entry)>) -> Result<Vec<(TreePath, Entry)>> {
+    pub fn included(&self, chain: &Chain, entries: Vec<(TreePath, Entry)>) -> Result<Vec<(TreePath, Entry)>> {
         let mut included: Vec<(TreePath, Entry)> = Vec::new();
         for (path, entry) in entries {
-            if !self.covers_entry(node, path.as_bytes(), &entry)? {
+            if !self.covers_entry(chain, path.as_bytes(), &entry)? {
                 included.push((path, entry));
             }
         }

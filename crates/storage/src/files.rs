@@ -1,56 +1,95 @@
 //! Changes the files of a bucket by path, whether or not it is mounted: put, remove and accept.
 
-mod acls;
+pub(crate) mod acls;
 mod batch;
-pub(super) mod conditions;
+pub mod conditions;
+pub mod exclusions;
+pub mod first_snapshots;
 mod folders;
-pub(super) mod foreign;
-pub(super) mod from_copy;
-pub(super) mod guard;
+pub mod foreign;
+pub mod guard;
 mod in_use;
-pub(crate) mod ledger_paths;
-pub(super) mod listing;
-pub(super) mod order;
-mod reading;
-pub(super) mod replaced;
-pub(super) mod search;
-pub(super) mod stored;
-mod syncing;
+pub mod listing;
+pub mod order;
+pub mod reading;
+pub mod syncing;
 
-pub(crate) use reading::Recorded;
-
-use self::guard::Fate;
-use super::access::{Action, Caller};
-use super::copies::Copies;
-use super::{Node, OpenBucket};
-use crate::api::{self, TxStatus};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
+use crate::access::{Access, Action, Caller};
+use crate::buckets::OpenBuckets;
+use crate::buckets::check_times::CheckTimes;
+use crate::buckets::open_bucket::{OpenBucket, sha256_of};
+use crate::catalog::Catalog;
+use crate::chain::Chain;
+use crate::chain::consensus::Consensus;
+use crate::content_source::CopyProgress;
+use crate::holds::Holds;
+use crate::repositories::Repositories;
+use crate::services::Storage;
+use crate::versions::Versions;
 use conditions::{Conditional, Conditions};
-use ledger_paths::sha256_of;
+use guard::Fate;
+use parking_lot::Mutex;
 use rustix::io::Errno;
 use std::io::Read;
 use std::ops::ControlFlow;
+use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
+use wizefs_api::{self as api, TxStatus};
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError};
-use wizefs_ledger::{Hash, History, Logged, Order};
+use wizefs_ledger::{Ledger, LogScope, Logged, Order};
+use wizefs_runner::Runner;
 
-/// What a put does, apart from storing the content.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct PutOptions {
-    /// Without it, a replaced file keeps its permission bits.
-    pub(crate) mode: Option<u32>,
-    pub(crate) mtime_ns: Option<i64>,
-    /// Whether the caller syncs later. Otherwise the change is final when the put returns.
-    pub(crate) stays_pending: bool,
+/// Puts, gets, lists and removes files by path, whether or not their bucket is mounted.
+pub struct Files {
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    consensus: Arc<dyn Consensus>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    holds: Arc<Holds>,
+    repositories: Arc<Repositories>,
+    buckets: Arc<OpenBuckets>,
+    check_times: Arc<CheckTimes>,
+    access: Arc<Access>,
+    copy_progress: Arc<dyn CopyProgress>,
+    versions: Arc<Versions>,
+    /// So do changes of exclusions.
+    excluding: Mutex<()>,
+    /// Conditional changes happen one at a time.
+    conditional: Mutex<()>,
 }
 
-impl Node {
+impl Files {
+    pub(crate) fn new(
+        storage: &Storage,
+        copy_progress: &Arc<dyn CopyProgress>,
+        versions: &Arc<Versions>,
+    ) -> Arc<Files> {
+        Arc::new(Files {
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            consensus: Arc::clone(&storage.consensus),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            holds: Arc::clone(&storage.holds),
+            repositories: Arc::clone(&storage.repositories),
+            buckets: Arc::clone(&storage.buckets),
+            check_times: Arc::clone(&storage.check_times),
+            access: Arc::clone(&storage.access),
+            copy_progress: Arc::clone(copy_progress),
+            versions: Arc::clone(versions),
+            excluding: Mutex::default(),
+            conditional: Mutex::default(),
+        })
+    }
+
     /// Store a file, or replace an existing one.
     ///
     /// # Errors
     /// [`Kind::NotAFile`] if there is a directory at the path, [`Kind::Precondition`] if the conditions do not hold,
     /// [`Kind::NoSpace`], [`Kind::BucketUnknown`].
-    pub(crate) fn put(
+    pub fn put(
         &self,
         caller: &Caller,
         conditions: &Conditions,
@@ -64,8 +103,8 @@ impl Node {
         Ok(stored)
     }
 
-    /// As [`Node::put`], and say what has become of the former content.
-    pub(crate) fn replace(
+    /// As [`Files::put`], and say what has become of the former content.
+    pub fn replace(
         &self,
         caller: &Caller,
         conditions: &Conditions,
@@ -77,8 +116,8 @@ impl Node {
         if path.is_root() {
             return Err(Error::new(Kind::BadPath, "choose a name for the file in the bucket"));
         }
-        Copies::of(self).wait_until_writable(name)?;
-        let bucket = self.bucket(name)?;
+        self.copy_progress.wait_until_writable(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         bucket.check_put(caller, &fs, path, mode)?;
         self.require(caller, conditions, &bucket, &fs, path)?;
@@ -109,7 +148,7 @@ impl Node {
         let change = if stays_pending {
             None
         } else {
-            self.seal_or_keep()?;
+            self.chain.seal_or_keep()?;
             self.change(&bucket, path, stored.number)?
         };
         let stored = api::Stored {
@@ -131,7 +170,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::NotAFile`] for a directory; [`Kind::Precondition`] if the conditions do not hold.
-    pub(crate) fn remove(
+    pub fn remove(
         &self,
         caller: &Caller,
         conditions: &Conditions,
@@ -143,15 +182,15 @@ impl Node {
         Ok(changed)
     }
 
-    /// As [`Node::remove`], and say what has become of the content.
-    pub(crate) fn remove_file(
+    /// As [`Files::remove`], and say what has become of the content.
+    pub fn remove_file(
         &self,
         caller: &Caller,
         conditions: &Conditions,
         name: &BucketName,
         path: &BucketPath,
     ) -> Result<(api::Changed, Fate)> {
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         bucket.check_access(caller, &fs, path, Action::Remove)?;
         let turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
@@ -179,8 +218,8 @@ impl Node {
     /// # Errors
     /// [`Kind::FileMissing`] if the ledger has nothing there either; [`Kind::NotAFile`] for special files, which are never
     /// recorded; [`Kind::Busy`] while the file is being written.
-    pub(crate) fn accept(&self, name: &BucketName, path: &BucketPath) -> Result<api::Warned<api::Changed>> {
-        let bucket = self.bucket(name)?;
+    pub fn accept(&self, name: &BucketName, path: &BucketPath) -> Result<api::Warned<api::Changed>> {
+        let bucket = self.buckets.bucket(name)?;
         let mut warning = None;
         let number = self.accept_pending(&bucket, path, |fs, path| {
             let AnyBucket::Sealed(encrypted) = fs else { return fs.accept(path) };
@@ -188,13 +227,14 @@ impl Node {
             (number, warning) = encrypted.accept(path)?;
             Ok(number)
         })?;
-        self.forget_findings(name, &[path.into()]);
+        self.buckets.forget_findings(name, &[path.into()]);
         let changed = api::Warned::plain(self.changed(&bucket, path, number)?);
-        let listed = warning.as_ref().map(|what| crate::warning::accepted_with_damage(&format!("{name}/{path}"), what));
+        let listed =
+            warning.as_ref().map(|what| wizefs_api::warning::accepted_with_damage(&format!("{name}/{path}"), what));
         Ok(changed.listing(listed))
     }
 
-    /// As [`Node::accept`], without sealing. Returns the number of the change.
+    /// As [`Files::accept`], without sealing. Returns the number of the change.
     fn accept_pending(
         &self,
         bucket: &OpenBucket,
@@ -221,7 +261,7 @@ impl Node {
     }
 
     fn changed(&self, bucket: &OpenBucket, path: &BucketPath, number: u64) -> Result<api::Changed> {
-        self.seal_or_keep()?;
+        self.chain.seal_or_keep()?;
         let change = self.change(bucket, path, number)?;
         let change = change.ok_or_else(|| Error::new(Kind::Internal, "the change is not in the ledger"))?;
         Ok(api::Changed {
@@ -237,12 +277,14 @@ impl Node {
     /// The name of a bucket, if another node is its home now.
     fn taken_over(&self, id: &wizefs_ledger::BucketId) -> Result<Option<String>> {
         let known = self.ledger.bucket(id)?;
-        Ok(known.filter(|known| known.record.owner != *self.wallet.public()).map(|known| known.record.name.to_string()))
+        Ok(known
+            .filter(|known| known.record.owner != *self.ledger.own().public())
+            .map(|known| known.record.name.to_string()))
     }
 
     /// The transaction of the newest change up to this number at this path.
     fn change(&self, bucket: &OpenBucket, path: &BucketPath, number: u64) -> Result<Option<Logged>> {
-        let history = History::Path(bucket.id, bucket.tree_path(path)?);
+        let history = LogScope::Path(bucket.id, bucket.tree_path(path)?);
         let is_it = |logged: &Logged| {
             logged.transaction.as_ref().and_then(|tx| tx.file()).is_some_and(|file| file.change <= number)
         };
@@ -257,7 +299,7 @@ impl Node {
         if let Some(name) = self.taken_over(&bucket.id)? {
             let own = found.as_ref().and_then(|logged| logged.transaction.as_ref());
             let own = own.filter(|tx| tx.file().is_some_and(|file| file.change == number)).and_then(|tx| tx.author());
-            if own.map(|key| self.ledger.first_key(key)).transpose()? != Some(*self.wallet.public()) {
+            if own.map(|key| self.ledger.first_key(key)).transpose()? != Some(*self.ledger.own().public()) {
                 let text = format!("{name}/{path} is not recorded, because {name} has just got another home");
                 return Err(Error::new(Kind::Refused, text).hint("try again"));
             }
@@ -265,16 +307,12 @@ impl Node {
         Ok(found)
     }
 
-    pub(crate) fn logged(&self, txid: &Hash) -> Result<Option<Logged>> {
-        Ok(self.ledger.transaction(txid)?)
-    }
-
     /// Remove what is at a path: a file, a link, or an empty folder. The change stays pending, and the caller syncs after the last
     /// one.
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`] if a folder is not empty; [`Kind::Precondition`] if the conditions do not hold.
-    pub(crate) fn remove_pending(
+    pub fn remove_pending(
         &self,
         caller: &Caller,
         conditions: &Conditions,
@@ -284,15 +322,15 @@ impl Node {
         self.remove_entry(caller, conditions, name, path).map(|fate| self.report_fate(name, path, &fate))
     }
 
-    /// As [`Node::remove_pending`], and say what has become of the content.
-    pub(crate) fn remove_entry(
+    /// As [`Files::remove_pending`], and say what has become of the content.
+    pub fn remove_entry(
         &self,
         caller: &Caller,
         conditions: &Conditions,
         name: &BucketName,
         path: &BucketPath,
     ) -> Result<Fate> {
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         bucket.check_access(caller, &fs, path, Action::Remove)?;
         let _turn = (*conditions != Conditions::default()).then(|| self.conditional.lock());
@@ -307,10 +345,20 @@ impl Node {
     ///
     /// # Errors
     /// The bucket cannot be opened or read.
-    pub(crate) fn kind_at(&self, name: &BucketName, path: &BucketPath) -> Result<Option<FoundKind>> {
-        let found = self.bucket(name)?.fs()?.inspect(path)?;
+    pub fn kind_at(&self, name: &BucketName, path: &BucketPath) -> Result<Option<FoundKind>> {
+        let found = self.buckets.bucket(name)?.fs()?.inspect(path)?;
         Ok(found.map(|found| found.kind))
     }
+}
+
+/// What a put does, apart from storing the content.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct PutOptions {
+    /// Without it, a replaced file keeps its permission bits.
+    pub mode: Option<u32>,
+    pub mtime_ns: Option<i64>,
+    /// Whether the caller syncs later. Otherwise the change is final when the put returns.
+    pub stays_pending: bool,
 }
 
 /// Bring the ledger's record of `path` up to date. Returns false if that cannot be known, because a program is writing the file.
@@ -333,7 +381,7 @@ fn being_written(name: &BucketName, path: &BucketPath) -> Error {
     Error::new(Kind::Busy, format!("{name}/{path} is still being written"))
 }
 
-pub(crate) fn existing(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Result<Found> {
+pub fn existing(fs: &AnyBucket, name: &BucketName, path: &BucketPath) -> Result<Found> {
     let found = fs.inspect(path).map_err(|e| Error::cannot("look at", name, path, e))?;
     found.ok_or_else(|| {
         let error = Error::new(Kind::FileMissing, format!("there is no {path} in {name}"));

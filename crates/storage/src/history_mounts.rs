@@ -1,47 +1,47 @@
 //! Brings mounts of the history back at each start. `buckets/ORIGIN/history.json` has the place and the options of one.
 
-use super::past::{PastMounts, Shown};
-use super::wanted::options;
-use crate::api::{self, MountRequest};
-use crate::clock::{MINUTE, SECOND};
-use crate::config::{self, unreadable};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::problem::Problem;
-use crate::runner::{Pace, Worker};
+use crate::buckets::OpenBuckets;
+use crate::catalog::Catalog;
+use crate::catalog::mountpoint::real;
+use crate::past_mounts::PastMounts;
+use crate::services::Storage;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
+use wizefs_api::clock::{MINUTE, SECOND};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::problem::Problem;
+use wizefs_api::{self as api, MountRequest};
+use wizefs_datadir::config::{self, unreadable};
+use wizefs_datadir::root::Root;
+use wizefs_runner::{Pace, Worker};
 
-/// Its subjects are the names of buckets.
-pub(crate) static HISTORY_MOUNTER: Worker<Node> = Worker {
-    name: "history",
-    pace: Pace::every(SECOND),
-    backoff: |_| SECOND..=MINUTE,
-    due: |node, _| Ok(HistoryMounts::of(node).due().iter().map(BucketName::to_string).collect()),
-    run: |node, name| HistoryMounts::of(node).mount_wanted(&BucketName::new(name)?),
-    problem: |name, error| Problem::task_failed("history", &format!("the history of {name} is not mounted"), error),
-    finish: None,
-};
-
-/// The buckets whose history should be mounted now.
-#[derive(Default)]
-pub(in crate::node) struct Wanted(Mutex<BTreeSet<BucketName>>);
-
-pub(crate) struct HistoryMounts<'n> {
-    node: &'n Node,
-    wanted: &'n Mutex<BTreeSet<BucketName>>,
+/// The mounts of the history that come back at each start.
+pub struct HistoryMounts {
+    root: Root,
+    catalog: Arc<Catalog>,
+    buckets: Arc<OpenBuckets>,
+    past_mounts: Arc<PastMounts>,
+    /// The buckets whose history should be mounted now.
+    pub(crate) wanted: Mutex<BTreeSet<BucketName>>,
 }
 
-impl<'n> HistoryMounts<'n> {
-    pub(crate) fn of(node: &'n Node) -> HistoryMounts<'n> {
-        HistoryMounts { node, wanted: &node.past_mounts.wanted.0 }
+impl HistoryMounts {
+    pub(crate) fn new(storage: &Storage, past_mounts: &Arc<PastMounts>) -> Arc<HistoryMounts> {
+        Arc::new(HistoryMounts {
+            root: storage.root.clone(),
+            catalog: Arc::clone(&storage.catalog),
+            buckets: Arc::clone(&storage.buckets),
+            past_mounts: Arc::clone(past_mounts),
+            wanted: Mutex::default(),
+        })
     }
 
     /// Make all of them due, when the node starts.
-    pub(in crate::node) fn plan_all(&self) {
-        self.node.bucket_names().iter().for_each(|name| self.plan(name));
+    pub(crate) fn plan_all(&self) {
+        self.catalog.bucket_names().iter().for_each(|name| self.plan(name));
     }
 
     /// Make that of one bucket due, if it has one.
@@ -52,18 +52,17 @@ impl<'n> HistoryMounts<'n> {
     }
 
     /// Try each that is due once. [`HISTORY_MOUNTER`] repeats and reports a failure.
-    pub(super) fn mount_all(&self) {
+    pub fn mount_all(&self) {
         self.due().iter().for_each(|name| drop(self.mount_wanted(name)));
     }
 
     /// That of an encrypted bucket waits until it is unlocked.
     fn due(&self) -> Vec<BucketName> {
-        let node = self.node;
         let wanted = self.wanted.lock().clone();
         let is_due = |name: &BucketName| {
-            let is_locked =
-                crate::node::key_file(node.root.path(), name).is_some() && node.mount_request(name).is_none();
-            !is_locked && PastMounts::of(node).history_of(name).is_none() && self.file(name).exists()
+            let is_locked = crate::buckets::encryption::key_file(self.root.path(), name).is_some()
+                && self.buckets.mount_request(name).is_none();
+            !is_locked && self.past_mounts.history_of(name).is_none() && self.file(name).exists()
         };
         wanted.into_iter().filter(is_due).collect()
     }
@@ -74,9 +73,9 @@ impl<'n> HistoryMounts<'n> {
             .map_err(|e| Error::io(Kind::ConfigOpen, format!("cannot read {}", path.display()), &e))?;
         let request: MountRequest = serde_json::from_slice(&text).map_err(|problem| unreadable(&path, &problem))?;
 
-        match PastMounts::of(self.node).mount_history(name, &request) {
+        match self.past_mounts.mount_history(name, &request) {
             // Another thread was quicker.
-            Err(_) if PastMounts::of(self.node).history_of(name).is_some() => Ok(()),
+            Err(_) if self.past_mounts.history_of(name).is_some() => Ok(()),
             mounted => mounted.map(drop),
         }
     }
@@ -85,8 +84,8 @@ impl<'n> HistoryMounts<'n> {
     ///
     /// # Errors
     /// As [`PastMounts::mount`]; [`Kind::ConfigSave`].
-    pub(crate) fn mount(&self, name: &BucketName, request: &MountRequest, at_start: bool) -> Result<api::Mounted> {
-        let mounted = PastMounts::of(self.node).mount_history(name, request)?;
+    pub fn mount(&self, name: &BucketName, request: &MountRequest, at_start: bool) -> Result<api::Mounted> {
+        let mounted = self.past_mounts.mount_history(name, request)?;
         if at_start {
             config::save(&self.file(name), format!("{:#}\n", options(request)).as_bytes(), 0o600).map_err(|error| {
                 Error {
@@ -99,31 +98,25 @@ impl<'n> HistoryMounts<'n> {
         Ok(mounted)
     }
 
-    /// Unmount it until the next start, or for good. If it was only wanted, the reply has an empty mountpoint.
-    ///
-    /// # Errors
-    /// As [`PastMounts::unmount`]; [`Kind::ConfigSave`].
-    pub(crate) fn unmount(&self, name: &BucketName, lazy: bool, not_at_start: bool) -> Result<api::Unmounted> {
-        let (was_wanted, file) = (self.wanted.lock().remove(name), self.file(name));
-        let unmounted = match PastMounts::of(self.node).unmount(name, Shown::History, lazy) {
-            Err(error) if error.kind == Kind::NotMounted && file.exists() => api::Unmounted {
-                v: api::V,
-                bucket: name.clone(),
-                mountpoint: PathBuf::new(),
-                detached: false,
-                node_ends: false,
-            },
-            unmounted => unmounted.inspect_err(|_| self.wanted.lock().extend(was_wanted.then(|| name.clone())))?,
-        };
-
-        if not_at_start && file.exists() {
-            std::fs::remove_file(&file)
-                .map_err(|e| Error::io(Kind::ConfigSave, format!("cannot remove {}", file.display()), &e))?;
-        }
-        Ok(unmounted)
+    pub(crate) fn file(&self, name: &BucketName) -> PathBuf {
+        self.catalog.registry.lock().state_dir(name).join("history.json")
     }
+}
 
-    fn file(&self, name: &BucketName) -> PathBuf {
-        self.node.registry.lock().state_dir(name).join("history.json")
-    }
+/// Its subjects are the names of buckets.
+pub static HISTORY_MOUNTER: Worker<HistoryMounts> = Worker {
+    name: "history",
+    pace: Pace::every(SECOND),
+    backoff: |_| SECOND..=MINUTE,
+    due: |history_mounts, _| Ok(history_mounts.due().iter().map(BucketName::to_string).collect()),
+    run: |history_mounts, name| history_mounts.mount_wanted(&BucketName::new(name)?),
+    problem: |name, error| Problem::task_failed("history", &format!("the history of {name} is not mounted"), error),
+    finish: None,
+};
+
+/// The place and the options of a request, without its secrets. A folder that is mounted over itself knows its place.
+pub(super) fn options(request: &MountRequest) -> serde_json::Value {
+    let mountpoint = request.mountpoint.as_deref().filter(|_| !request.in_place).map(real);
+    let kept = MountRequest { mountpoint, passfile: None, passphrase: None, ..request.clone() };
+    serde_json::to_value(kept).unwrap_or_default()
 }

@@ -1,57 +1,49 @@
 //! Settings that the interface shows and changes. They are in `node.conf`, beside those that only a start reads.
 
-use super::{Node, WantedMounts};
-use crate::api::{self, Settings, SettingsChange};
-use crate::config::autostart;
-use crate::config::file::Setting;
-use crate::config::{self, Config};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::root::Root;
+mod listeners;
+
 use parking_lot::Mutex;
+use std::sync::Arc;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, Settings};
+use wizefs_datadir::config::file::Setting;
+use wizefs_datadir::config::{self, Config, autostart};
+use wizefs_datadir::root::Root;
 
-/// What the node does by itself.
-#[derive(Debug, Clone)]
-pub(super) struct Habits {
-    mount: Vec<BucketName>,
-    verify_every: u32,
-    users: Option<Vec<u32>>,
+/// The settings that are in force, and the addresses on which the node listens.
+pub struct LiveConfig {
+    root: Root,
+    pub chosen: Chosen,
+    listeners: Mutex<listeners::Listeners>,
 }
 
-pub(super) struct Chosen(Mutex<Habits>);
-
-impl Chosen {
-    pub(super) fn of(config: &Config) -> Chosen {
-        Chosen(Mutex::new(Habits { mount: config.mount.clone(), verify_every: config.verify_every, users: None }))
+impl LiveConfig {
+    pub(crate) fn new(root: &Root, config: &Config) -> Arc<LiveConfig> {
+        Arc::new(LiveConfig { root: root.clone(), chosen: Chosen::of(config), listeners: Mutex::default() })
     }
 
-    /// The buckets that are mounted at each start.
-    pub(super) fn mounts(&self) -> Vec<BucketName> {
-        self.0.lock().mount.clone()
-    }
-
-    /// Add a bucket to those, or take it out. The file is read again, because its owner may have edited it.
-    pub(super) fn want_mount(&self, root: &Root, name: &BucketName, is_wanted: bool) -> Result<()> {
-        let mut habits = self.0.lock();
-        let mut names = config::file::mounts(root.path())?;
-        if names.contains(name) != is_wanted {
-            names.retain(|other| other != name);
-            names.extend(is_wanted.then(|| name.clone()));
-            config::file::change(root.path(), &[Setting::Mount(&names)])?;
-        }
-        habits.mount = names;
-        Ok(())
-    }
-}
-
-impl Node {
     /// Note what `node.conf` and the file of users say.
-    pub(crate) fn set_habits(&self, mount: Vec<BucketName>, verify_every: u32, users: Option<Vec<u32>>) {
+    pub fn set_habits(&self, mount: Vec<BucketName>, verify_every: u32, users: Option<Vec<u32>>) {
         *self.chosen.0.lock() = Habits { mount, verify_every, users };
     }
 
+    /// Save the wanted mounts and the days between checks, as far as `change` has them, and put them in force.
+    pub fn change(&self, change: &api::SettingsChange) -> Result<()> {
+        let mut new = Vec::new();
+        new.extend(change.mount.as_deref().map(Setting::Mount));
+        new.extend(change.verify_every.map(Setting::VerifyEvery));
+        if !new.is_empty() {
+            let mut chosen = self.chosen.0.lock();
+            config::file::change(self.root.path(), &new)?;
+            chosen.mount = change.mount.clone().unwrap_or(std::mem::take(&mut chosen.mount));
+            chosen.verify_every = change.verify_every.unwrap_or(chosen.verify_every);
+        }
+        Ok(())
+    }
+
     /// What is in force, without the relay, which belongs to the interface.
-    pub(crate) fn settings(&self) -> Settings {
+    pub fn settings(&self) -> Settings {
         let Habits { mount, verify_every, users } = self.chosen.0.lock().clone();
         let listeners = self.listeners();
         Settings {
@@ -68,39 +60,42 @@ impl Node {
         }
     }
 
-    /// Change settings, and keep them.
-    ///
-    /// # Errors
-    /// [`Kind::BucketUnknown`]; [`Kind::ConfigParse`] or [`Kind::ConfigSave`] for `node.conf`.
-    pub(crate) fn change_settings(&self, change: &SettingsChange) -> Result<()> {
-        let known = self.chosen.mounts();
-        if let Some(name) =
-            change.mount.iter().flatten().find(|name| !known.contains(name) && !self.bucket_state(name).0)
-        {
-            return Err(Error::new(Kind::BucketUnknown, format!("there is no bucket {name}")));
-        }
-        let wanted = WantedMounts::of(self);
-        change.mount.iter().flatten().try_for_each(|name| wanted.check_own_folder(name))?;
-        if let Some(on) = change.login {
-            autostart::set(self.root.path(), on)?;
-        }
-        let mut new = Vec::new();
-        new.extend(change.mount.as_deref().map(Setting::Mount));
-        new.extend(change.verify_every.map(Setting::VerifyEvery));
-        if !new.is_empty() {
-            let mut chosen = self.chosen.0.lock();
-            config::file::change(self.root.path(), &new)?;
-            chosen.mount = change.mount.clone().unwrap_or(std::mem::take(&mut chosen.mount));
-            chosen.verify_every = change.verify_every.unwrap_or(chosen.verify_every);
-        }
-        for name in known.iter().chain(change.mount.iter().flatten()) {
-            wanted.follow_list(name);
-        }
-        Ok(())
+    /// Days between two checks of a bucket; 0 for none.
+    pub fn verify_every(&self) -> u32 {
+        self.chosen.0.lock().verify_every
+    }
+}
+
+/// What the node does by itself.
+#[derive(Debug, Clone)]
+pub struct Habits {
+    pub mount: Vec<BucketName>,
+    pub verify_every: u32,
+    users: Option<Vec<u32>>,
+}
+
+pub struct Chosen(Mutex<Habits>);
+
+impl Chosen {
+    pub fn of(config: &Config) -> Chosen {
+        Chosen(Mutex::new(Habits { mount: config.mount.clone(), verify_every: config.verify_every, users: None }))
     }
 
-    /// Days between two checks of a bucket; 0 for none.
-    pub(crate) fn verify_every(&self) -> u32 {
-        self.chosen.0.lock().verify_every
+    /// The buckets that are mounted at each start.
+    pub fn mounts(&self) -> Vec<BucketName> {
+        self.0.lock().mount.clone()
+    }
+
+    /// Add a bucket to those, or take it out. The file is read again, because its owner may have edited it.
+    pub fn want_mount(&self, root: &Root, name: &BucketName, is_wanted: bool) -> Result<()> {
+        let mut habits = self.0.lock();
+        let mut names = config::file::mounts(root.path())?;
+        if names.contains(name) != is_wanted {
+            names.retain(|other| other != name);
+            names.extend(is_wanted.then(|| name.clone()));
+            config::file::change(root.path(), &[Setting::Mount(&names)])?;
+        }
+        habits.mount = names;
+        Ok(())
     }
 }

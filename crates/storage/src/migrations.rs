@@ -19,7 +19,7 @@ pub(crate) mod backup_progress;
 mod backup_settings;
 mod ledger_mode;
 mod mount_guards;
-pub(crate) mod news;
+pub mod news;
 mod past_index;
 mod safe_defaults;
 mod second_history;
@@ -27,13 +27,14 @@ mod small_file;
 mod tables;
 pub(crate) mod versions;
 
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::registry::Registry;
-use crate::root::format::{self, CURRENT, Numbers};
-use crate::root::{Root, RootLock};
+use crate::catalog::Catalog;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::registry::Registry;
+use wizefs_datadir::root::format::{self, CURRENT, Numbers};
+use wizefs_datadir::root::{Root, RootLock};
 use wizefs_ledger::{BucketId, Ledger};
 
 /// Steps in their order, each with the format to which it leads.
@@ -41,18 +42,16 @@ type Steps<Step> = &'static [(u32, Step)];
 type FileStep = fn(&Root) -> Result<()>;
 type LedgerStep = fn(&Root, &Ledger) -> Result<()>;
 /// It must not open the bucket or its versions, because both wait for it.
-type BucketStep = fn(&Node, &BucketId) -> Result<()>;
+type BucketStep = fn(&Migrations, &BucketId) -> Result<()>;
 
 /// Settings that people repair or put back by hand, also after the migration. They show their own form, so each start converts them.
 const CONVERSIONS: &[FileStep] = &[access_tokens::flatten, backup_settings::add_name];
-
 const FILE_STEPS: Steps<FileStep> = &[
     (1, mount_guards::make_list),
     (1, safe_defaults::give_roles),
     (1, safe_defaults::keep_authors_off),
     (1, safe_defaults::announce_settings),
 ];
-
 const LEDGER_STEPS: Steps<LedgerStep> = &[
     (1, ledger_mode::make_private),
     (1, second_history::note_forks),
@@ -60,7 +59,6 @@ const LEDGER_STEPS: Steps<LedgerStep> = &[
     (1, backup_progress::drop_replaced),
     (1, past_index::discard),
 ];
-
 const BUCKET_STEPS: Steps<BucketStep> = &[
     (1, backup_index::split),
     (1, versions::turn_on_for_sites),
@@ -69,16 +67,27 @@ const BUCKET_STEPS: Steps<BucketStep> = &[
     (1, versions::recount_under_stake),
     (1, tables::add_lost_rows),
 ];
-
 /// The key of the ledger's number. That of a bucket continues with a slash and its id.
 const ROW: &[u8] = b"format";
 
-/// The buckets that this node has found in the current format.
-#[derive(Default)]
-pub(crate) struct State {
+/// Brings the rows and versions of each bucket to the current format.
+pub struct Migrations {
+    ledger: Arc<Ledger>,
+    catalog: Arc<Catalog>,
     current: Mutex<BTreeSet<BucketId>>,
     /// One bucket is migrated at a time.
     migrating: Mutex<()>,
+}
+
+impl Migrations {
+    pub(crate) fn new(ledger: &Arc<Ledger>, catalog: &Arc<Catalog>) -> Arc<Migrations> {
+        Arc::new(Migrations {
+            ledger: Arc::clone(ledger),
+            catalog: Arc::clone(catalog),
+            current: Mutex::default(),
+            migrating: Mutex::default(),
+        })
+    }
 }
 
 /// The steps that data of this format still needs.
@@ -87,7 +96,7 @@ fn steps_after<Step: Copy>(format: u32, steps: Steps<Step>) -> impl Iterator<Ite
 }
 
 /// Migrate the files of a data directory. From the first step on, older programs refuse it.
-pub(crate) fn migrate_files(root: &Root, _lock: &RootLock) -> Result<()> {
+pub fn migrate_files(root: &Root, _lock: &RootLock) -> Result<()> {
     let Numbers { migrated, .. } = Numbers::load(root)?;
     let convert = || CONVERSIONS.iter().try_for_each(|step| step(root));
     if migrated >= CURRENT {
@@ -102,7 +111,7 @@ pub(crate) fn migrate_files(root: &Root, _lock: &RootLock) -> Result<()> {
 }
 
 /// Migrate the private rows that belong to no bucket.
-pub(crate) fn migrate_ledger(root: &Root, ledger: &Ledger) -> Result<()> {
+pub fn migrate_ledger(root: &Root, ledger: &Ledger) -> Result<()> {
     let run = |format| steps_after(format, LEDGER_STEPS).try_for_each(|step| step(root, ledger));
     match migrate_rows(ledger, ROW, "the ledger", run) {
         // It takes no changes, and the node must start to say what is damaged.
@@ -115,30 +124,30 @@ pub(crate) fn migrate_ledger(root: &Root, ledger: &Ledger) -> Result<()> {
 }
 
 /// Migrate all buckets of a node that starts. One that fails is tried again when it is used, and reports its error then.
-pub(crate) fn migrate_buckets(node: &Node) {
-    let ids: Vec<BucketId> = node.with_confs(|confs| confs.values().filter_map(|conf| conf.id.parse().ok()).collect());
+pub fn migrate_buckets(migrations: &Migrations) {
+    let ids: Vec<BucketId> =
+        migrations.catalog.with_confs(|confs| confs.values().filter_map(|conf| conf.id.parse().ok()).collect());
     for id in ids {
-        if let Err(error) = migrate_bucket(node, &id) {
+        if let Err(error) = migrate_bucket(migrations, &id) {
             tracing::warn!(bucket = %id, %error, "the bucket cannot be used yet");
         }
     }
 }
 
 /// Migrate a bucket, which may be deleted. Call this before its files or its versions are opened.
-pub(crate) fn migrate_bucket(node: &Node, id: &BucketId) -> Result<()> {
-    let state = node.migrations();
-    let is_current = || state.current.lock().contains(id);
+pub fn migrate_bucket(migrations: &Migrations, id: &BucketId) -> Result<()> {
+    let is_current = || migrations.current.lock().contains(id);
     if is_current() {
         return Ok(());
     }
-    let _one_at_a_time = state.migrating.lock();
+    let _one_at_a_time = migrations.migrating.lock();
     if is_current() {
         return Ok(());
     }
 
-    let run = |format| steps_after(format, BUCKET_STEPS).try_for_each(|step| step(node, id));
-    migrate_rows(node.ledger(), &[ROW, b"/", &id.0].concat(), "the bucket", run)?;
-    state.current.lock().insert(*id);
+    let run = |format| steps_after(format, BUCKET_STEPS).try_for_each(|step| step(migrations, id));
+    migrate_rows(&migrations.ledger, &[ROW, b"/", &id.0].concat(), "the bucket", run)?;
+    migrations.current.lock().insert(*id);
     Ok(())
 }
 

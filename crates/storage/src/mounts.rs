@@ -6,90 +6,117 @@
 //!
 //! A change of home ends no mount: `switching` replaces the bucket's sink, and the sink of a copy refuses programs.
 
-pub(super) mod attempts;
-mod bare;
-pub(super) mod ending;
-pub(crate) mod fstab;
-pub(super) mod guard;
-pub(super) mod history;
-pub(super) mod in_place;
+pub mod attempts;
+pub mod ending;
+pub mod fstab;
+pub mod guard;
+pub mod in_place;
 mod leaving;
-pub(super) mod mountpoint;
-pub(super) mod notes;
-pub(super) mod other_accounts;
-pub(super) mod own_path;
-pub(super) mod past;
+pub mod notes;
+pub mod other_accounts;
+pub mod own_path;
+mod past;
 mod recording;
 mod remounting;
 mod switching;
-pub(super) mod wanted;
+mod wanted;
 
-use super::buckets::Promises;
-use super::buckets::create::continuing;
-use super::buckets::identity::Backing;
-use super::copies::Copies;
-use super::{Node, OpenBucket};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
-use crate::registry::BucketConf;
-use bare::BareFolder;
+use crate::buckets::identity::Backing;
+use crate::buckets::mounted::{Mounted, describe};
+use crate::buckets::open_bucket::OpenBucket;
+use crate::buckets::{OpenBuckets, Promises};
+use crate::catalog::Catalog;
+use crate::catalog::imports::continuing;
+use crate::catalog::mountpoint::{self, Place, remove_folder, threads};
+use crate::chain::Chain;
+use crate::chain::consensus::Consensus;
+use crate::content_source::CopyProgress;
+use crate::files::Files;
+use crate::history::History;
+use crate::history_mounts::HistoryMounts;
+use crate::live_config::LiveConfig;
+use crate::members::Members;
+use crate::past_mounts::PastMounts;
+use crate::run_mode::RunMode;
+use crate::services::Storage;
 use guard::Guard;
-use mountpoint::Place;
+use notes::MountNotes;
+use parking_lot::Mutex;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use wanted::WantedMounts;
-use wizefs_fs::{AnyBucket, Mount, MountEntry, MountOptions, clear_stale_mount};
-
-/// How many threads answer the kernel for each mount: one more than there are processors, because one may wait for a disk.
-fn threads() -> usize {
-    std::thread::available_parallelism().map_or(2, usize::from) + 1
-}
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::root::Root;
+use wizefs_fs::{MountOptions, clear_stale_mount};
+use wizefs_ledger::Ledger;
+use wizefs_runner::Runner;
 
 /// A request that takes longer is reported as a problem.
 const UNANSWERED: Duration = Duration::from_secs(10);
 
-/// A mount of this node.
-pub(super) struct Mounted {
-    mount: Mount,
-    path: PathBuf,
-    /// The request that created it, without a passphrase.
-    request: api::MountRequest,
-    /// The folder below it. For a mount in place, the one below its late disk.
-    bare: Option<Arc<BareFolder>>,
-    /// The programs that were in its backing before it covered that.
-    bypassing: RefCell<Vec<wizefs_fs::Holder>>,
-    /// The mount that has its adopted backing, unless it covers that.
-    disk: Option<MountEntry>,
-    /// The watch over its adopted folder, unless it covers that.
-    own_path: Option<Arc<own_path::OwnPath>>,
+/// Mounts and unmounts buckets, and keeps the wanted ones mounted.
+pub struct Mounts {
+    root: Root,
+    ledger: Arc<Ledger>,
+    runner: Arc<Runner>,
+    run_mode: RunMode,
+    live_config: Arc<LiveConfig>,
+    members: Arc<Members>,
+    consensus: Arc<dyn Consensus>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    buckets: Arc<OpenBuckets>,
+    copy_progress: Arc<dyn CopyProgress>,
+    files: Arc<Files>,
+    history: Arc<History>,
+    past_mounts: Arc<PastMounts>,
+    history_mounts: Arc<HistoryMounts>,
+    /// Somebody wants the node to stay after its last mount.
+    stays: AtomicBool,
+    /// Folders that were covered by a mount that a killed node left.
+    pub(crate) uncovered: Mutex<BTreeMap<BucketName, PathBuf>>,
+    pub attempts: attempts::Attempts,
+    mount_notes: MountNotes,
 }
 
-impl Mounted {
-    pub(super) fn file_system(&self) -> AnyBucket {
-        self.mount.bucket().clone()
+impl Mounts {
+    pub(crate) fn new(
+        storage: &Storage,
+        copy_progress: &Arc<dyn CopyProgress>,
+        files: &Arc<Files>,
+        history: &Arc<History>,
+        past_mounts: &Arc<PastMounts>,
+        history_mounts: &Arc<HistoryMounts>,
+    ) -> Arc<Mounts> {
+        Arc::new(Mounts {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            runner: Arc::clone(&storage.runner),
+            run_mode: storage.run_mode,
+            live_config: Arc::clone(&storage.live_config),
+            members: Arc::clone(&storage.members),
+            consensus: Arc::clone(&storage.consensus),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            buckets: Arc::clone(&storage.buckets),
+            copy_progress: Arc::clone(copy_progress),
+            files: Arc::clone(files),
+            history: Arc::clone(history),
+            past_mounts: Arc::clone(past_mounts),
+            history_mounts: Arc::clone(history_mounts),
+            stays: AtomicBool::default(),
+            uncovered: Mutex::default(),
+            attempts: attempts::Attempts::default(),
+            mount_notes: MountNotes::open(&storage.root),
+        })
     }
 
-    /// Whether it is read-only even at the bucket's home.
-    fn is_read_only(&self) -> bool {
-        self.request.read_only || self.mount.bucket().is_read_only()
-    }
-
-    /// Where it is, or was last known to be.
-    fn place(&self) -> PathBuf {
-        self.mount.present_mountpoint().unwrap_or_else(|| self.path.clone())
-    }
-
-    /// Whether another program has unmounted or detached it. A detached mount still serves the files that are open.
-    fn is_removed(&self) -> bool {
-        self.mount.is_gone() || self.mount.present_mountpoint().is_none()
-    }
-}
-
-impl Node {
     /// Mount a bucket. A dead mount of a killed node is detached first.
     ///
     /// # Errors
@@ -97,60 +124,60 @@ impl Node {
     /// [`Kind::MountpointNotEmpty`], [`Kind::Fuse`].
     pub(crate) fn mount(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
         self.wait_for_files(name)?;
-        let _one_at_a_time = self.lifecycle.lock();
+        let _one_at_a_time = self.catalog.lifecycle.lock();
         self.mount_now(name, request)
     }
 
     /// Wait for the copy or the disk of a bucket, without the lock that all other mounts need.
     fn wait_for_files(&self, name: &BucketName) -> Result<()> {
-        if self.mount_request(name).is_none() {
-            self.wait_for_disk(name);
+        if self.buckets.mount_request(name).is_none() {
+            self.buckets.wait_for_disk(name);
         }
-        Copies::of(self).expect_copy(name)
+        self.copy_progress.expect_copy(name)
     }
 
-    /// Like [`Node::mount`], for a caller that holds the lifecycle lock.
+    /// Like [`Mounts::mount`], for a caller that holds the lifecycle lock.
     fn mount_now(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
         // A script may call `umount` and then `mount` before the node has noticed.
         self.notice_gone(name)?;
-        let was_unlocked = self.unlocked.lock().contains_key(name);
+        let was_unlocked = self.buckets.unlocked.lock().contains_key(name);
         let mounted = self.try_mount(name, request);
-        let open = self.open.lock().get(name).cloned();
+        let open = self.buckets.open.lock().get(name).cloned();
         if let (Err(_), Some(bucket)) = (&mounted, open)
             && let Err(error) = self.end_promises(&bucket)
         {
             tracing::warn!(bucket = %name, "still open with the options of its last mount: {error}");
         }
         if mounted.is_err() && !was_unlocked {
-            self.lock_again(name);
+            self.buckets.lock_again(name);
         }
         mounted
     }
 
     fn try_mount(&self, name: &BucketName, request: &api::MountRequest) -> Result<api::Mounted> {
-        if self.is_stopping() {
+        if self.runner.is_stopping() {
             return Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
-        let conf = self.conf(name)?;
+        let conf = self.catalog.conf(name)?;
         if conf.importing {
             let text = format!("{name} is not completely imported");
             return Err(Error::new(Kind::BucketImporting, text).hint(continuing(&conf)));
         }
-        self.refuse_mounted(name)?;
+        self.buckets.refuse_mounted(name)?;
         if request.allow_other {
             mountpoint::expect_others_allowed(name)?;
         }
-        let mut conf = self.unlock_to_mount(conf, request)?;
+        let mut conf = self.buckets.unlock_to_mount(conf, request)?;
         if let Some(folder) = request.mountpoint.as_deref().filter(|_| request.in_place) {
             conf = self.follow_backing(conf, folder)?;
         }
 
         let wanted = request.mountpoint.as_deref().or(request.in_place.then_some(&*conf.originpath));
         let cleared_stale = self.clear_stale(name, wanted)?;
-        let backing = Backing::of(self, &conf);
+        let backing = Backing::of(&self.buckets, &conf);
         backing.require()?;
         if conf.adopted && backing.is_replaced() {
-            self.close_bucket(name)?;
+            self.buckets.close_bucket(name)?;
         }
 
         let (place, bypassing) = if request.in_place {
@@ -161,13 +188,13 @@ impl Node {
         } else {
             (mountpoint::prepare(&self.root, name, &conf.originpath, wanted)?, Vec::new())
         };
-        let is_copy = Copies::of(self).follows(&conf)?;
+        let is_copy = self.catalog.follows(&conf)?;
         let is_new = place.ours && Guard::of(self, name).at(&place.path).is_none();
         let bucket = self.show(name, request, &place, is_copy).inspect_err(|_| remove_folder(&place.path, is_new))?;
 
         tracing::info!(bucket = %name, mountpoint = %place.path.display(), "mounted");
         self.attempts.end(name);
-        self.with_mount(name, |mounted| mounted.bypassing.replace(bypassing.clone()));
+        self.buckets.with_mount(name, |mounted| mounted.bypassing.replace(bypassing.clone()));
         Guard::of(self, name).move_strays();
         Guard::of(self, name).set();
         if request.in_place {
@@ -188,7 +215,7 @@ impl Node {
     }
 
     fn mount_reply(&self, name: &BucketName, mountpoint: PathBuf, read_only: bool) -> api::Mounted {
-        let is_in_place = self.mount_request(name).is_some_and(|request| request.in_place);
+        let is_in_place = self.buckets.mount_request(name).is_some_and(|request| request.in_place);
         api::Mounted {
             v: api::V,
             bucket: name.clone(),
@@ -197,21 +224,12 @@ impl Node {
             pid: std::process::id(),
             cleared_stale: false,
             recovered: 0,
-            rest: self.listeners().rest.map(|address| address.to_string()),
+            rest: self.live_config.listeners().rest.map(|address| address.to_string()),
             bypassing: Vec::new(),
             keeps_root_out: is_in_place && !mountpoint::may_allow_other(),
             moment: None,
             own_path: None,
         }
-    }
-
-    pub(super) fn refuse_mounted(&self, name: &BucketName) -> Result<()> {
-        let Some(place) = self.with_mount(name, Mounted::place) else { return Ok(()) };
-        if let Some(error) = self.cover_of(name) {
-            return Err(error);
-        }
-        let text = format!("{name} is already mounted at {}", place.display());
-        Err(Error::new(Kind::AlreadyMounted, text).hint(format!("wizefs unmount {name}")))
     }
 
     /// Open the bucket, note the mountpoint, and mount. If there is no mount at a noted mountpoint, the next start forgets it.
@@ -222,7 +240,7 @@ impl Node {
         place: &Place,
         is_copy: bool,
     ) -> Result<Arc<OpenBucket>> {
-        let is_own_place = WantedMounts::of(self).is_own_place(name, &place.path);
+        let is_own_place = self.is_own_place(name, &place.path);
         let bare = if request.in_place {
             Guard::of(self, name).below_disk()
         } else {
@@ -234,12 +252,12 @@ impl Node {
         // A copy is changed by the node. Its sink refuses programs, so that the same mount can accept them later.
         let read_only = request.read_only && !is_copy;
         let promises = Promises { durability: request.durability, read_only, exclusive: request.exclusive };
-        let bucket = self.bucket_with(name, Some(promises))?;
+        let bucket = self.buckets.bucket_with(name, Some(promises))?;
         let fs = bucket.fs()?.clone();
 
         // The mountpoint must be noted even on a full disk, because users need the mount to remove files.
         self.ledger.ease()?;
-        self.registry.lock().set_mountpoint(name, &place.path)?;
+        self.catalog.registry.lock().set_mountpoint(name, &place.path)?;
 
         let api::MountRequest { read_only, noexec, .. } = *request;
         // The permissions of a folder that is mounted over itself go on deciding who may enter it.
@@ -250,13 +268,13 @@ impl Node {
             None => fs.mount(&place.path, options),
         };
         let mount = mounted.map_err(|e| {
-            self.registry.lock().clear_mountpoint(name);
+            self.catalog.registry.lock().clear_mountpoint(name);
             mountpoint::refusal(format!("cannot mount {name} at {}", place.path.display()), &e)
         })?;
 
-        let backing = self.registry.lock().backing(name).filter(|_| bucket.adopted && !request.in_place);
+        let backing = self.catalog.registry.lock().backing(name).filter(|_| bucket.adopted && !request.in_place);
         let disk = backing.and_then(|backing| mountpoint::entry_of_disk(&backing));
-        mount.on_end(self.runner.waker(&ending::MOUNT_WATCHER));
+        mount.on_end(self.runner.waker(ending::MOUNT_WATCHER.name));
         let request = api::MountRequest { passphrase: None, ..request.clone() };
         *bucket.mount.lock() = Some(Mounted {
             mount,
@@ -273,18 +291,18 @@ impl Node {
     /// Tell the clients whether a new or switched mount is read-only, and return that.
     fn announce(&self, conf: &BucketConf, bucket: &OpenBucket, place: &Path, is_copy: bool) -> bool {
         let name = &conf.origin;
-        let read_only = is_copy || self.with_mount(name, Mounted::is_read_only) == Some(true);
-        if !read_only && let Err(error) = self.restore_key_file(conf, bucket) {
+        let read_only = is_copy || self.buckets.with_mount(name, Mounted::is_read_only) == Some(true);
+        if !read_only && let Err(error) = self.buckets.restore_key_file(conf, bucket) {
             tracing::warn!(bucket = %name, "one of its two key files is not as it was: {error}");
         }
-        self.keys_changed.send_replace(());
-        self.events.mounted(self.height(), name, place, read_only);
+        self.chain.keys_changed.send_replace(());
+        self.chain.events.mounted(self.chain.height(), name, place, read_only);
         read_only
     }
 
     /// Let `findmnt` and `access` say whether a mount is that of a copy.
-    pub(super) fn show_read_only(&self, name: &BucketName, is_copy: bool) {
-        self.with_mount(name, |mounted| {
+    pub fn show_read_only(&self, name: &BucketName, is_copy: bool) {
+        self.buckets.with_mount(name, |mounted| {
             if !mounted.is_read_only()
                 && let Err(error) = mounted.mount.set_read_only(is_copy)
             {
@@ -299,70 +317,23 @@ impl Node {
     fn end_promises(&self, bucket: &OpenBucket) -> Result<()> {
         let promises = *bucket.options.lock();
         let narrow = promises.read_only || promises.exclusive;
-        if narrow && !self.is_served(&bucket.name) {
-            self.bucket_with(&bucket.name, Some(Promises::NONE))?;
+        if narrow && !self.buckets.is_served(&bucket.name) {
+            self.buckets.bucket_with(&bucket.name, Some(Promises::NONE))?;
         }
         Ok(())
     }
 
-    /// Look at the mount of a bucket, if it has one.
-    fn with_mount<T>(&self, name: &BucketName, look: impl FnOnce(&Mounted) -> T) -> Option<T> {
-        let open = self.open.lock().get(name).cloned()?;
-        let mounted = open.mount.lock();
-        mounted.as_ref().map(look)
-    }
-
-    /// Get the request that mounted a bucket, if it is mounted.
-    pub(super) fn mount_request(&self, name: &BucketName) -> Option<api::MountRequest> {
-        self.with_mount(name, |mounted| mounted.request.clone())
-    }
-
-    /// Whether programs can use a bucket through a mount, which may be detached.
-    pub(super) fn is_served(&self, name: &BucketName) -> bool {
-        self.mount_request(name).is_some() || self.has_detached_mount(name)
-    }
-
-    /// The error of a bucket whose mount another file system hides.
-    pub(super) fn cover_of(&self, name: &BucketName) -> Option<Error> {
-        Some(covered(name, &self.with_mount(name, |mounted| mounted.mount.cover())??))
-    }
-
-    /// Whether the bucket is mounted, and where.
-    pub(super) fn mount_state(&self, name: &BucketName) -> (api::MountState, Option<PathBuf>) {
-        if let Some(place) = self.with_mount(name, Mounted::place) {
-            return (api::MountState::Mounted, Some(place));
-        }
-        match self.registry.lock().mountpoint(name) {
-            Some(path) => (api::MountState::Stale, Some(path.to_owned())),
-            None => (api::MountState::Unmounted, None),
-        }
-    }
-
-    /// As [`Node::mount_state`], for users. A mount does not count if another program has removed or covered it, or while this node
-    /// is creating or removing it.
-    pub(super) fn visible_mount_state(&self, name: &BucketName) -> (api::MountState, Option<PathBuf>) {
-        let is_hidden = |mounted: &Mounted| mounted.is_removed() || mounted.mount.cover().is_some();
-        if let Some((false, place)) = self.with_mount(name, |mounted| (is_hidden(mounted), mounted.place())) {
-            return (api::MountState::Mounted, Some(place));
-        }
-
-        match self.registry.lock().abandoned_mountpoint(name) {
-            Some(path) => (api::MountState::Stale, Some(path.to_owned())),
-            None => (api::MountState::Unmounted, None),
-        }
-    }
-
     /// How many requests of each kind the kernel has sent to each mount.
-    pub(super) fn requests(&self) -> BTreeMap<BucketName, BTreeMap<String, u64>> {
+    pub fn requests(&self) -> BTreeMap<BucketName, BTreeMap<String, u64>> {
         let of = |bucket: &Arc<OpenBucket>| {
             let requests = bucket.mount.try_lock()?.as_ref()?.mount.requests();
             Some((bucket.name.clone(), requests.into_iter().map(|(name, count)| (name.to_owned(), count)).collect()))
         };
-        self.open_buckets().iter().filter_map(of).collect()
+        self.buckets.open_buckets().iter().filter_map(of).collect()
     }
 
     /// Describe a request that a mount has not answered for a long time. The program that waits for it cannot be killed.
-    pub(super) fn unanswered(&self) -> Vec<(BucketName, String)> {
+    pub fn unanswered(&self) -> Vec<(BucketName, String)> {
         let describe = |bucket: &Arc<OpenBucket>| {
             let slot = bucket.mount.try_lock()?;
             let request = slot.as_ref()?.mount.unanswered(UNANSWERED)?;
@@ -370,43 +341,27 @@ impl Node {
             let message = format!("{}: {operation} for process {pid} has not been answered for {time} s", bucket.name);
             Some((bucket.name.clone(), message))
         };
-        self.open_buckets().iter().filter_map(describe).collect()
-    }
-
-    /// Refuse to close or replace a bucket while programs still use a detached mount of it.
-    pub(super) fn refuse_while_detached(&self, name: &BucketName) -> Result<()> {
-        let detached = self.detached.lock();
-        let Some((_, mount)) = detached.iter().find(|(other, mount)| other == name && !mount.is_gone()) else {
-            return Ok(());
-        };
-
-        let users = busy(name.as_str(), &mount.holders(), &[]);
-        let text = format!("programs still use {name} through a detached mount: {users}");
-        Err(Error::new(Kind::Busy, text).hint("close them, or let them leave the folder"))
-    }
-
-    pub(super) fn has_detached_mount(&self, name: &BucketName) -> bool {
-        self.detached.lock().iter().any(|(other, mount)| other == name && !mount.is_gone())
+        self.buckets.open_buckets().iter().filter_map(describe).collect()
     }
 
     /// Detach dead mounts of a killed node at the noted and at the wanted mountpoint. Returns whether there was one.
     fn clear_stale(&self, name: &BucketName, wanted: Option<&Path>) -> Result<bool> {
-        let noted = self.registry.lock().mountpoint(name).map(Path::to_owned);
+        let noted = self.catalog.registry.lock().mountpoint(name).map(Path::to_owned);
         let default = self.root.mnt().join(name.as_str());
         let mut cleared = self.uncovered.lock().remove(name).is_some();
         for path in [noted.as_deref(), Some(wanted.unwrap_or(&default))].into_iter().flatten() {
             cleared |= clear_stale_mount(path)?;
         }
         if noted.is_some() {
-            self.registry.lock().clear_mountpoint(name);
+            self.catalog.registry.lock().clear_mountpoint(name);
         }
         Ok(cleared)
     }
 
     /// At the start, forget noted mounts that the kernel no longer has, for example after a reboot. A dead one that has
     /// moved is detached, because no later command would find it.
-    pub(super) fn forget_gone_mounts(&self) -> Result<()> {
-        let mut registry = self.registry.lock();
+    pub fn forget_gone_mounts(&self) -> Result<()> {
+        let mut registry = self.catalog.registry.lock();
         let names: Vec<BucketName> = registry.names().cloned().collect();
         for name in names {
             let Some(path) = registry.mountpoint(&name).map(Path::to_owned) else { continue };
@@ -423,32 +378,9 @@ impl Node {
         }
         Ok(())
     }
-}
 
-fn covered(name: &BucketName, cover: &Path) -> Error {
-    let text = format!("another file system was mounted at {}, and hides the mount of {name}", cover.display());
-    let hint = format!(
-        "umount {0}. If it belongs there, then run wizefs unmount {name}, mount it again, and mount {name}",
-        pasted(cover)
-    );
-    Error::new(Kind::Busy, text).hint(hint)
-}
-
-fn describe(holders: &[wizefs_fs::Holder]) -> Vec<String> {
-    holders.iter().map(|holder| format!("{} ({})", holder.command, holder.pid)).collect()
-}
-
-fn busy(name: &str, holders: &[wizefs_fs::Holder], mounts: &[String]) -> Error {
-    let programs = describe(holders).into_iter();
-    let listed: Vec<String> = programs.chain(mounts.iter().map(|place| format!("the mount at {place}"))).collect();
-    let who = if listed.is_empty() { "a program".to_owned() } else { listed.join(", ") };
-    Error::new(Kind::Busy, format!("{name} is in use by {who}"))
-        .hint(format!("close them or let them leave the folder, or detach it now: wizefs unmount {name} --lazy"))
-}
-
-/// Remove a mountpoint that wizefs created. It stays if it is not empty.
-fn remove_folder(path: &Path, ours: bool) {
-    if ours && let Err(e) = std::fs::remove_dir(path) {
-        tracing::debug!(error = %e, mountpoint = %path.display(), "the mountpoint stays");
+    /// Stay after the last mount is gone, until the node is asked to end.
+    pub fn stay(&self) {
+        self.stays.store(true, Ordering::Release);
     }
 }

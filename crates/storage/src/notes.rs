@@ -1,57 +1,61 @@
 //! Notes, which say why a change was made, and the erasure of notes and names. Both are values on the chain.
 
-use crate::api::{self, NoteRecord, TxStatus, WHO_KEY};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::access::{Action, Caller};
-use crate::node::buckets::conf::bucket_id;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::versions::Holds;
-use crate::node::{Node, past};
+use crate::access::{Access, Action, Caller};
+use crate::buckets::OpenBuckets;
+use crate::catalog::Catalog;
+use crate::catalog::conf::bucket_id;
+use crate::chain::Chain;
+use crate::history;
+use crate::holds::Holds;
+use crate::ledger_paths::tree_path;
+use crate::services::Storage;
+use parking_lot::Mutex;
 use std::collections::HashSet;
 use std::ops::{ControlFlow, Range};
+use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, NoteRecord, TxStatus, WHO_KEY};
 use wizefs_fs::{Actors, BucketPath};
 use wizefs_ledger::store::Direction;
-use wizefs_ledger::{BucketId, Draft, Hash, History, Logged, Order, Pair, Statement, Transaction, TxId};
+use wizefs_ledger::{BucketId, Draft, Hash, Ledger, LogScope, Logged, Order, Pair, Statement, Transaction, TxId};
 
 /// Begins the private row of a record whose erasure has begun. The state no longer leads to it.
 const ERASING_ROW: &[u8] = b"erasing/";
 
 /// What a note is about: a path, and one of its changes or else the last.
-pub(crate) type Subject = (BucketPath, Option<String>);
+pub type Subject = (BucketPath, Option<String>);
 
-/// A final note.
-pub(crate) struct Note {
-    pub(crate) number: u64,
-    pub(crate) logged: Logged,
-    /// None if it is erased. `logged` is then what has taken its place.
-    pub(crate) record: Option<NoteRecord>,
+/// Adds, finds and erases notes.
+pub struct Notes {
+    ledger: Arc<Ledger>,
+    chain: Arc<Chain>,
+    catalog: Arc<Catalog>,
+    holds: Arc<Holds>,
+    buckets: Arc<OpenBuckets>,
+    access: Arc<Access>,
+    /// Notes get their numbers one at a time.
+    numbering: Mutex<()>,
 }
 
-pub(crate) struct Notes<'n> {
-    node: &'n Node,
-}
-
-fn change_of(logged: &Logged) -> Option<u64> {
-    Some(logged.transaction.as_ref()?.file()?.change)
-}
-
-fn setting(key: &[u8], value: &[u8]) -> Result<Draft> {
-    let pair = Pair::setting(key, Some(value)).ok().and_then(|pairs| <[Pair; 1]>::try_from(pairs).ok());
-    let [pair] = pair.ok_or_else(|| Error::new(Kind::BadPath, "this path is too long for a note"))?;
-    Ok(Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) })
-}
-
-impl<'n> Notes<'n> {
-    pub(crate) fn of(node: &'n Node) -> Notes<'n> {
-        Notes { node }
+impl Notes {
+    pub(crate) fn new(storage: &Storage) -> Arc<Notes> {
+        Arc::new(Notes {
+            ledger: Arc::clone(&storage.ledger),
+            chain: Arc::clone(&storage.chain),
+            catalog: Arc::clone(&storage.catalog),
+            holds: Arc::clone(&storage.holds),
+            buckets: Arc::clone(&storage.buckets),
+            access: Arc::clone(&storage.access),
+            numbering: Mutex::default(),
+        })
     }
 
     /// Refuse a note that could not be recorded. Returns its bucket.
-    pub(crate) fn check(&self, name: &BucketName, text: &str) -> Result<BucketId> {
+    pub fn check(&self, name: &BucketName, text: &str) -> Result<BucketId> {
         api::note_text(text)?;
-        let id = bucket_id(&self.node.conf(name)?)?;
-        if self.node.is_encrypted(&id)? {
+        let id = bucket_id(&self.catalog.conf(name)?)?;
+        if self.catalog.is_encrypted(&id)? {
             let error = Error::new(Kind::Unsupported, format!("{name} is encrypted, but a note would be readable"));
             return Err(error.hint("keep it in a file of the bucket instead"));
         }
@@ -59,24 +63,24 @@ impl<'n> Notes<'n> {
     }
 
     /// Record a note, and seal it.
-    pub(crate) fn add(&self, caller: &Caller, name: &BucketName, subject: Subject, text: &str) -> Result<api::Changed> {
-        self.node.check_access(caller, name, &subject.0, Action::Write)?;
+    pub fn add(&self, caller: &Caller, name: &BucketName, subject: Subject, text: &str) -> Result<api::Changed> {
+        self.access.check_access(caller, name, &subject.0, Action::Write)?;
         self.check(name, text)?;
-        past::Scope::of(&subject.0).make_final(self.node, name)?;
+        history::Scope::of(&subject.0).make_final(&self.buckets, name)?;
         let path = (&subject.0).into();
         let txid = self.submit(name, &[subject], text)?.pop().unwrap_or_default();
-        self.node.seal_or_keep()?;
-        let block = self.node.logged(&txid)?.and_then(|logged| logged.block);
+        self.chain.seal_or_keep()?;
+        let block = self.chain.logged(&txid)?.and_then(|logged| logged.block);
         let status = if block.is_some() { TxStatus::Final } else { TxStatus::Pending };
         Ok(api::Changed { v: api::V, txid: Some(txid.to_string()), status, block, bucket: name.clone(), path })
     }
 
     /// Record the same note about each subject. They stay pending.
-    pub(crate) fn submit(&self, name: &BucketName, subjects: &[Subject], text: &str) -> Result<Vec<TxId>> {
+    pub fn submit(&self, name: &BucketName, subjects: &[Subject], text: &str) -> Result<Vec<TxId>> {
         let id = self.check(name, text)?;
-        let _numbering = self.node.numbering.lock();
+        let _numbering = self.numbering.lock();
         let mut number = self.newest_before(&id, u64::MAX)?.map_or(0, |note| note.number) + 1;
-        while self.node.ledger.pending_value(&NoteRecord::key(&id, number))?.is_some() {
+        while self.ledger.pending_value(&NoteRecord::key(&id, number))?.is_some() {
             number += 1;
         }
         let draft = |(number, subject): (u64, &Subject)| {
@@ -84,30 +88,30 @@ impl<'n> Notes<'n> {
             let record = NoteRecord { path: (&subject.0).into(), change, text: text.trim().to_owned() };
             setting(&NoteRecord::key(&id, number), &serde_json::to_vec(&record).unwrap_or_default())
         };
-        let txids = self.node.state_all((number..).zip(subjects).map(draft).collect::<Result<_>>()?)?;
-        self.node.sealer.notice();
+        let txids = self.chain.state_all((number..).zip(subjects).map(draft).collect::<Result<_>>()?)?;
+        self.chain.sealer.notice();
         Ok(txids)
     }
 
     /// The number of the change that a note is about; 0 for a folder that no change names.
     fn change(&self, name: &BucketName, id: &BucketId, (path, txid): &Subject) -> Result<u64> {
-        let (ledger, stored) = (&self.node.ledger, tree_path(path)?);
+        let (ledger, stored) = (&self.ledger, tree_path(path)?);
         if let Some(txid) = txid {
-            let logged = txid.parse().ok().map(|txid| self.node.logged(&txid)).transpose()?.flatten();
+            let logged = txid.parse().ok().map(|txid| self.chain.logged(&txid)).transpose()?.flatten();
             let change =
                 logged.and_then(|logged| logged.transaction?.file().cloned()).filter(|file| file.bucket == *id);
             let unknown = || Error::new(Kind::NotFound, format!("{txid} is not a change in {name}"));
             let change = change.ok_or_else(unknown)?;
 
             let is_at_path = change.op.paths().0.below(&stored).is_some();
-            if !is_at_path && !self.changes_in(&History::Path(*id, stored))?.contains(&change.change) {
+            if !is_at_path && !self.changes_in(&LogScope::Path(*id, stored))?.contains(&change.change) {
                 return Err(Error::new(Kind::NotFound, format!("{txid} is not a change of {name}/{path}")));
             }
             return Ok(change.change);
         }
         let last = match ledger.entry(id, &stored)? {
             Some(entry) if entry.is_directory() => return Ok(0),
-            Some(entry) => self.node.logged(&entry.txid)?,
+            Some(entry) => self.chain.logged(&entry.txid)?,
             None if path.is_root() => return Ok(0),
             None => ledger.last_change(id, &stored)?,
         };
@@ -119,17 +123,17 @@ impl<'n> Notes<'n> {
 
     fn newest_before(&self, id: &BucketId, number: u64) -> Result<Option<Note>> {
         let from = NoteRecord::key(id, number.saturating_sub(1));
-        let found = self.node.ledger.nearest_value(&from, Direction::Backward)?;
+        let found = self.ledger.nearest_value(&from, Direction::Backward)?;
         let Some((key, stored)) = found else { return Ok(None) };
         let Some((_, own)) = NoteRecord::key_parts(&key).filter(|(of, own)| of == id && *own < number) else {
             return Ok(None);
         };
         let record = serde_json::from_slice(&stored.value).ok();
-        Ok(self.node.logged(&stored.txid)?.map(|logged| Note { number: own, logged, record }))
+        Ok(self.chain.logged(&stored.txid)?.map(|logged| Note { number: own, logged, record }))
     }
 
     /// The notes of a bucket, newest first.
-    pub(crate) fn all(&self, id: BucketId) -> impl Iterator<Item = Result<Note>> {
+    pub fn all(&self, id: BucketId) -> impl Iterator<Item = Result<Note>> {
         let mut before = Some(u64::MAX);
         std::iter::from_fn(move || {
             let note = self.newest_before(&id, before.take()?).transpose()?;
@@ -139,11 +143,11 @@ impl<'n> Notes<'n> {
     }
 
     /// At most `n` notes that belong to a history and have these positions in the log, newest first.
-    pub(super) fn in_history(&self, history: &History, positions: Range<u64>, n: usize) -> Result<Vec<Logged>> {
+    pub(super) fn in_history(&self, history: &LogScope, positions: Range<u64>, n: usize) -> Result<Vec<Logged>> {
         let (id, path) = match history {
-            History::All => return Ok(Vec::new()),
-            History::Bucket(id) => (id, None),
-            History::Path(id, path) => (id, Some(path)),
+            LogScope::All => return Ok(Vec::new()),
+            LogScope::Bucket(id) => (id, None),
+            LogScope::Path(id, path) => (id, Some(path)),
         };
         let (mut found, mut changes) = (Vec::new(), None);
         for note in self.all(*id) {
@@ -164,9 +168,9 @@ impl<'n> Notes<'n> {
         Ok(found)
     }
 
-    fn changes_in(&self, history: &History) -> Result<HashSet<u64>> {
+    fn changes_in(&self, history: &LogScope) -> Result<HashSet<u64>> {
         let mut changes = HashSet::new();
-        let visited = self.node.ledger.visit_lineage(history, Order::NewestFirst, None, &mut |logged| {
+        let visited = self.ledger.visit_lineage(history, Order::NewestFirst, None, &mut |logged| {
             changes.extend(logged.as_ref().and_then(change_of));
             ControlFlow::Continue(())
         });
@@ -174,7 +178,7 @@ impl<'n> Notes<'n> {
     }
 
     /// Whether a transaction is a note or a record of names.
-    pub(crate) fn is_erasable(transaction: &Transaction) -> bool {
+    pub fn is_erasable(transaction: &Transaction) -> bool {
         let is_record = |pair: &Pair| pair.key.starts_with(WHO_KEY) || NoteRecord::key_parts(&pair.key).is_some();
         transaction.pair().is_some_and(|pair| is_record(pair) && api::whole_value(pair).is_some())
     }
@@ -183,9 +187,9 @@ impl<'n> Notes<'n> {
     ///
     /// # Errors
     /// [`Kind::Refused`] under a hold. Any bucket may use a record of names.
-    pub(super) fn forget(&self, txid: &TxId, dry_run: bool) -> Result<Option<(u64, u64)>> {
-        let ledger = &self.node.ledger;
-        let Some(Logged { index, block, transaction, .. }) = self.node.logged(txid)? else { return Ok(None) };
+    pub fn forget(&self, txid: &TxId, dry_run: bool) -> Result<Option<(u64, u64)>> {
+        let ledger = &self.ledger;
+        let Some(Logged { index, block, transaction, .. }) = self.chain.logged(txid)? else { return Ok(None) };
         let pair =
             transaction.as_ref().filter(|transaction| Notes::is_erasable(transaction)).and_then(Transaction::pair);
         let (Some(Pair { key, .. }), Some(place)) = (pair, index.zip(block)) else { return Ok(None) };
@@ -193,31 +197,31 @@ impl<'n> Notes<'n> {
             Some((bucket, _)) => vec![bucket],
             None => ledger.buckets()?.iter().map(|one| one.id).collect(),
         };
-        buckets.iter().try_for_each(|bucket| Holds::of(self.node).refuse(bucket))?;
+        buckets.iter().try_for_each(|bucket| self.holds.refuse(bucket))?;
         if !dry_run {
             let (id, row) = (key.strip_prefix(WHO_KEY), [ERASING_ROW, &txid.0].concat());
-            id.map_or(Ok(()), |id| self.node.attribution.forget(id))?;
+            id.map_or(Ok(()), |id| self.chain.attribution.forget(id))?;
             ledger.write_local(&[(row.clone(), Some(Vec::new()))])?;
             // Otherwise those who erase their own name would record it again.
             let _nobody = id.map(|_| Actors::default().act());
             // The state has the value too. An empty one keeps the number of a note in use.
-            self.node.record_and_seal(vec![setting(key, &[])?])?;
+            self.chain.record_and_seal(vec![setting(key, &[])?])?;
             ledger.forget_value(txid).and_then(|_| ledger.write_local(&[(row, None)]))?;
         }
         Ok(Some(place))
     }
 
     /// Erase the notes about a change or its path, because they have that path. Also finish the erasures that have failed.
-    pub(super) fn forget_about(&self, bucket: Hash, txid: &TxId) -> Result<()> {
+    pub fn forget_about(&self, bucket: Hash, txid: &TxId) -> Result<()> {
         let mut notes: Vec<TxId> = Vec::new();
-        let begun = self.node.ledger.local_scan(ERASING_ROW, &mut |key, _| {
+        let begun = self.ledger.local_scan(ERASING_ROW, &mut |key, _| {
             notes.extend(key.last_chunk().copied().map(Hash));
             ControlFlow::Continue(())
         });
         begun?;
-        let transaction = self.node.logged(txid)?.and_then(|logged| logged.transaction);
+        let transaction = self.chain.logged(txid)?.and_then(|logged| logged.transaction);
         if let Some(change) = transaction.as_ref().and_then(Transaction::file) {
-            self.node.seal()?;
+            self.chain.seal()?;
             let has_path = |record: &NoteRecord| record.path.bytes() == change.op.paths().0.as_bytes();
             for note in self.all(bucket) {
                 let Note { logged, record, .. } = note?;
@@ -228,4 +232,22 @@ impl<'n> Notes<'n> {
         }
         notes.iter().try_for_each(|note| self.forget(note, false).map(drop))
     }
+}
+
+/// A final note.
+pub struct Note {
+    pub number: u64,
+    pub logged: Logged,
+    /// None if it is erased. `logged` is then what has taken its place.
+    pub record: Option<NoteRecord>,
+}
+
+fn change_of(logged: &Logged) -> Option<u64> {
+    Some(logged.transaction.as_ref()?.file()?.change)
+}
+
+fn setting(key: &[u8], value: &[u8]) -> Result<Draft> {
+    let pair = Pair::setting(key, Some(value)).ok().and_then(|pairs| <[Pair; 1]>::try_from(pairs).ok());
+    let [pair] = pair.ok_or_else(|| Error::new(Kind::BadPath, "this path is too long for a note"))?;
+    Ok(Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) })
 }

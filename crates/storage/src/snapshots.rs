@@ -2,81 +2,71 @@
 //!
 //! `position` says whether a tree has existed, and `rights` which metadata each entry gets when it is restored.
 
-mod first;
-mod position;
 mod record;
-mod report;
-mod rights;
-mod source;
 
-pub(crate) use first::FIRST_SNAPSHOTS;
-pub(crate) use record::Record;
-pub(in crate::node) use record::submit;
-pub(crate) use report::{delaying_files, inspect, latest_of, replace_manifest, request};
-pub(crate) use rights::{Rights, RightsAt, blocked_by};
-pub(crate) use source::Sources;
+pub use record::Record;
+pub(crate) use record::submit;
 
-use super::Node;
-use crate::error::{Error, Result};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Result};
 use wizefs_ledger::stake::records::snapshot_key;
 use wizefs_ledger::store::Direction;
-use wizefs_ledger::{Body, BucketId, Cause, FileBody, History, Ledger, Logged, Order, Past, PublicKey, TxId};
+use wizefs_ledger::{Body, BucketId, Cause, FileBody, Ledger, LogScope, Logged, Order, Past, PublicKey, TxId};
 
 /// A final record of a snapshot.
 #[derive(Debug, Clone)]
-pub(crate) struct Snapshot {
+pub struct Snapshot {
     key: Vec<u8>,
-    pub(in crate::node) record: Record,
-    pub(crate) txid: TxId,
+    pub record: Record,
+    pub txid: TxId,
     /// The place of the record in the log.
-    pub(crate) index: u64,
-    pub(crate) time_us: u64,
+    pub index: u64,
+    pub time_us: u64,
     /// The wallet of the node that has stated it.
-    author: PublicKey,
+    pub(crate) author: PublicKey,
 }
 
 #[derive(Clone, Copy)]
-pub(crate) struct Snapshots<'n> {
-    node: &'n Node,
-    ledger: &'n Ledger,
-    bucket: BucketId,
+pub struct Snapshots<'n> {
+    pub(crate) own_ledger: &'n Ledger,
+    pub(crate) ledger: &'n Ledger,
+    pub(crate) bucket: BucketId,
 }
 
 /// Gets a final change of a file with its transaction and its index.
-type ChangeVisitor<'a> = &'a mut dyn FnMut(&FileBody, &Logged, u64) -> Result<ControlFlow<()>>;
+pub type ChangeVisitor<'a> = &'a mut dyn FnMut(&FileBody, &Logged, u64) -> Result<ControlFlow<()>>;
 
 impl<'n> Snapshots<'n> {
-    pub(crate) fn of(node: &'n Node, bucket: &BucketId) -> Snapshots<'n> {
-        Snapshots::in_ledger(node, &node.ledger, bucket)
+    pub fn of(ledger: &'n Ledger, bucket: &BucketId) -> Snapshots<'n> {
+        Snapshots::in_ledger(ledger, ledger, bucket)
     }
 
-    /// `ledger` is that of the node, or its preview.
-    pub(in crate::node) fn in_ledger(node: &'n Node, ledger: &'n Ledger, bucket: &BucketId) -> Snapshots<'n> {
-        Snapshots { node, ledger, bucket: *bucket }
+    /// `ledger` is `own_ledger`, or its preview.
+    pub(crate) fn in_ledger(own_ledger: &'n Ledger, ledger: &'n Ledger, bucket: &BucketId) -> Snapshots<'n> {
+        Snapshots { own_ledger, ledger, bucket: *bucket }
     }
 
     /// With the pending ones, if the past has positions for them.
-    pub(crate) fn in_past(node: &'n Node, past: &'n Past) -> Snapshots<'n> {
-        Snapshots::in_ledger(node, past.ledger(&node.ledger), &past.bucket())
+    pub(crate) fn in_past(ledger: &'n Ledger, past: &'n Past) -> Snapshots<'n> {
+        Snapshots::in_ledger(ledger, past.ledger(ledger), &past.bucket())
     }
 
-    pub(crate) fn latest(&self) -> Result<Option<Snapshot>> {
+    pub fn latest(&self) -> Result<Option<Snapshot>> {
         self.before(u64::MAX)
     }
 
     /// The number of the last change that a snapshot has, or 0.
-    pub(crate) fn last_number(&self) -> Result<u64> {
+    pub fn last_number(&self) -> Result<u64> {
         Ok(self.latest()?.map_or(0, |snapshot| snapshot.record.change))
     }
 
     /// The last one with a lower index than `end`.
-    pub(crate) fn before(&self, end: u64) -> Result<Option<Snapshot>> {
+    pub fn before(&self, end: u64) -> Result<Option<Snapshot>> {
         self.search(snapshot_key(&self.bucket, end, 0), Direction::Backward, &|index| index < end)
     }
 
     /// The first one from the index `start` on.
-    pub(crate) fn from(&self, start: u64) -> Result<Option<Snapshot>> {
+    pub fn from(&self, start: u64) -> Result<Option<Snapshot>> {
         let key = match self.before(start)? {
             Some(earlier) => earlier.key,
             None => snapshot_key(&self.bucket, 0, 0),
@@ -118,16 +108,17 @@ impl<'n> Snapshots<'n> {
         }
 
         let mut home: Option<PublicKey> = None;
-        let visited = ledger.visit_history(&History::Bucket(self.bucket), Order::NewestFirst, Some(index), &mut |it| {
-            if let Some(transaction) = it.and_then(|logged| logged.transaction) {
-                home = match transaction.body() {
-                    Some(Body::Hand { owner, .. }) => Some(*owner),
-                    Some(Body::File(_) | Body::CreateBucket { .. }) => transaction.author().copied(),
-                    _ => None,
-                };
-            }
-            if home.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
+        let visited =
+            ledger.visit_history(&LogScope::Bucket(self.bucket), Order::NewestFirst, Some(index), &mut |it| {
+                if let Some(transaction) = it.and_then(|logged| logged.transaction) {
+                    home = match transaction.body() {
+                        Some(Body::Hand { owner, .. }) => Some(*owner),
+                        Some(Body::File(_) | Body::CreateBucket { .. }) => transaction.author().copied(),
+                        _ => None,
+                    };
+                }
+                if home.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            });
         visited?;
 
         match home {
@@ -137,9 +128,9 @@ impl<'n> Snapshots<'n> {
     }
 
     /// Whether the home that made the last change has handed the bucket over itself. Then it has recorded everything.
-    pub(in crate::node) fn ends_with_handover(&self) -> Result<bool> {
+    pub fn ends_with_handover(&self) -> Result<bool> {
         let mut hand: Option<(PublicKey, u64)> = None;
-        let visited = self.ledger.visit_history(&History::Bucket(self.bucket), Order::NewestFirst, None, &mut |it| {
+        let visited = self.ledger.visit_history(&LogScope::Bucket(self.bucket), Order::NewestFirst, None, &mut |it| {
             let Some(Logged { transaction: Some(transaction), index, .. }) = it else {
                 return ControlFlow::Continue(());
             };
@@ -157,7 +148,7 @@ impl<'n> Snapshots<'n> {
     }
 
     /// Whether a later home has changed the bucket since a snapshot. That home may take none.
-    pub(in crate::node) fn has_work_of_other_home(&self, snapshot: &Snapshot) -> Result<bool> {
+    pub fn has_work_of_other_home(&self, snapshot: &Snapshot) -> Result<bool> {
         let mut is_of_other = false;
         self.each_change(snapshot.index..u64::MAX, Order::NewestFirst, &mut |change, _, index| {
             if change.cause == Cause::Recovered {
@@ -170,12 +161,7 @@ impl<'n> Snapshots<'n> {
     }
 
     /// Visit the changes of files with these indexes.
-    pub(in crate::node) fn each_change(
-        &self,
-        indexes: std::ops::Range<u64>,
-        order: Order,
-        visit: ChangeVisitor<'_>,
-    ) -> Result<()> {
+    pub fn each_change(&self, indexes: std::ops::Range<u64>, order: Order, visit: ChangeVisitor<'_>) -> Result<()> {
         let indexes = indexes.start..indexes.end.min(self.ledger.size());
         if indexes.is_empty() {
             return Ok(());
@@ -183,7 +169,7 @@ impl<'n> Snapshots<'n> {
         let first = if order == Order::OldestFirst { indexes.start } else { indexes.end - 1 };
 
         let mut result = Ok(ControlFlow::Continue(()));
-        let visited = self.ledger.visit_history(&History::Bucket(self.bucket), order, Some(first), &mut |logged| {
+        let visited = self.ledger.visit_history(&LogScope::Bucket(self.bucket), order, Some(first), &mut |logged| {
             let Some(logged) = logged else { return ControlFlow::Continue(()) };
             let Some(index) = logged.index.filter(|index| indexes.contains(index)) else {
                 return ControlFlow::Break(());
@@ -205,7 +191,7 @@ impl<'n> Snapshots<'n> {
     }
 
     /// The number of the node whose inodes the manifest of a snapshot has.
-    pub(in crate::node) fn origin_of(&self, snapshot: &Snapshot) -> u64 {
+    pub fn origin_of(&self, snapshot: &Snapshot) -> u64 {
         let nodes = self.ledger.nodes().unwrap_or_default();
         snapshot.record.origin.or(nodes.of(&snapshot.author).map(|node| node.number)).unwrap_or(0)
     }

@@ -1,15 +1,17 @@
 //! The private rows of the ledger that belong to versions. Their keys do not begin with a bucket's id, because those rows go with
-//! the bucket's folder. The tag `f` is that of [`crate::root::rows::forgotten`]. Earlier formats have used `k`, `p`, `t` and `u`.
+//! the bucket's folder. The tag `f` is that of [`wizefs_datadir::root::rows::forgotten`]. Earlier formats have used `k`, `p`, `t` and `u`.
 
-use crate::error::{Error, Kind, Result};
-use crate::notary::trouble;
-use crate::offsite::{Slot, Table};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_fs::manifest::{Part, Written};
 use wizefs_fs::packs::PackRows;
-use wizefs_fs::{Row, RowVisitor, SinkError};
-use wizefs_ledger::{BucketId, Ledger};
+use wizefs_fs::{RowVisitor, SinkError};
+use wizefs_ledger::store::StoreError;
+use wizefs_ledger::{BucketId, Ledger, LedgerError, Row};
+use wizefs_stores::format::PackName;
+use wizefs_stores::{Slot, Table};
 
 /// Begins the index of a bucket's packs.
 const INDEX: u8 = b'i';
@@ -55,7 +57,7 @@ pub(super) fn index(bucket: &BucketId) -> Vec<u8> {
 }
 
 pub(super) fn forgotten(bucket: &BucketId, put: &wizefs_ledger::TxId) -> Vec<u8> {
-    [&crate::root::rows::forgotten(bucket)[..], &put.0].concat()
+    [&wizefs_datadir::root::rows::forgotten(bucket)[..], &put.0].concat()
 }
 
 pub(super) fn erasure(bucket: &BucketId) -> Vec<u8> {
@@ -111,12 +113,58 @@ impl PackRows for Index {
         self.ledger.local_scan_from(&self.prefix, &self.key(from), visit).map_err(trouble)
     }
 
-    fn write(&self, rows: Vec<Row>) -> Result<(), SinkError> {
+    fn write(&self, rows: Vec<wizefs_fs::Row>) -> Result<(), SinkError> {
         let rows: Vec<_> = rows.into_iter().map(|row| (self.key(&row.key), row.value)).collect();
         self.ledger.write_local(&rows).map_err(trouble)
     }
 
     fn sync(&self) -> Result<(), SinkError> {
         self.ledger.sync().map_err(trouble)
+    }
+}
+
+/// The row that marks a pack of a store as suspect or as doubted.
+pub fn mark_row(slot: Slot, table: Table, pack: &PackName, is_set: bool) -> Row {
+    (slot.key(table, &pack.to_key()), is_set.then(Vec::new))
+}
+
+/// What an erasure is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
+pub enum Erasure {
+    Contents,
+    /// Its hashes go too, also from the files that once had the index of the packs.
+    Transaction,
+}
+
+/// A manifest with more new parts gets no row.
+const MAX_ADDED: usize = 4096;
+
+/// The manifest before, and the parts that were added to it.
+pub(crate) type Added = (Part, Vec<(Part, Option<u64>)>);
+
+/// The row that saves a sweep from reading a manifest, which may be in the offsite store only.
+pub(crate) fn row_of(bucket: &BucketId, written: &Written) -> Option<wizefs_ledger::Row> {
+    let added: Added = (written.base.filter(|_| written.added.len() <= MAX_ADDED)?, written.added.clone());
+    // The row is only a shortcut.
+    set(key(bucket, MANIFEST, &written.head.blake3), &added).ok()
+}
+
+/// Begins the rows of the versions that a person has erased. The store has them, so that a rescue does not revive one.
+pub fn forgotten_rows(bucket: &BucketId) -> Vec<u8> {
+    wizefs_datadir::root::rows::forgotten(bucket)
+}
+
+/// The row that lets the next job erase all records which no version of a bucket needs.
+pub(crate) fn erasure_row(bucket: &BucketId) -> Result<Row> {
+    set(erasure(bucket), &Erasure::Contents)
+}
+
+pub(crate) fn trouble(error: LedgerError) -> SinkError {
+    match error {
+        LedgerError::Full => SinkError::NoSpace(error.to_string()),
+        LedgerError::Store(StoreError::Io(why) | StoreError::Locked(why)) => SinkError::Failing(why),
+        LedgerError::Poisoned(_) | LedgerError::Store(_) | LedgerError::Refused(_) | LedgerError::Spent(_) => {
+            SinkError::Broken(error.to_string())
+        }
     }
 }

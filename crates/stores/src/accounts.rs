@@ -1,22 +1,22 @@
 //! The names of a machine's accounts. Files have only their numbers, which may mean other people on the next machine.
 
-use super::format::SmallFile;
+use crate::format::SmallFile;
 use std::collections::{BTreeMap, BTreeSet};
 use wizefs_fs::Account;
 
 /// The name among the small files.
-pub(crate) const FILE: &str = "accounts";
+pub const FILE: &str = "accounts";
 
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Accounts(BTreeMap<Account, String>);
+pub struct Accounts(BTreeMap<Account, String>);
 
 /// How the accounts that some files use differ from what they were. Each has a line.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Differences {
+pub struct Differences {
     /// Their numbers have other names now.
-    pub(crate) taken: Vec<String>,
+    pub taken: Vec<String>,
     /// Their numbers have no names now.
-    pub(crate) missing: Vec<String>,
+    pub missing: Vec<String>,
 }
 
 fn kind_and_number(account: Account) -> (&'static str, u32) {
@@ -25,7 +25,7 @@ fn kind_and_number(account: Account) -> (&'static str, u32) {
 
 impl Accounts {
     /// The local accounts. Those of a directory service keep their numbers on a new machine.
-    pub(crate) fn of_machine() -> Accounts {
+    pub fn of_machine() -> Accounts {
         // A container may have neither file.
         let read = |path: &str| String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned();
         Accounts::of_tables(&read("/etc/passwd"), &read("/etc/group"))
@@ -53,7 +53,7 @@ impl Accounts {
         self.0.entry(account).or_insert_with(|| name.to_owned());
     }
 
-    pub(crate) fn to_file(&self) -> SmallFile {
+    pub fn to_file(&self) -> SmallFile {
         let line = |(account, name): (&Account, &String)| {
             let (kind, number) = kind_and_number(*account);
             format!("{kind}:{number}:{name}\n")
@@ -61,7 +61,7 @@ impl Accounts {
         SmallFile { mode: 0o600, bytes: self.0.iter().map(line).collect::<String>().into_bytes() }
     }
 
-    pub(crate) fn of_file(file: &SmallFile) -> Accounts {
+    pub fn of_file(file: &SmallFile) -> Accounts {
         let mut accounts = Accounts::default();
         for line in String::from_utf8_lossy(&file.bytes).lines() {
             if let [kind, number, name] = line.split(':').collect::<Vec<&str>>()[..] {
@@ -72,7 +72,7 @@ impl Accounts {
     }
 
     /// Compare these earlier accounts with the present ones. A number that had no name cannot differ.
-    pub(crate) fn differences(&self, present: &Accounts, used: &BTreeSet<Account>) -> Differences {
+    pub fn differences(&self, present: &Accounts, used: &BTreeSet<Account>) -> Differences {
         let mut differences = Differences::default();
         for (account, name) in self.0.iter().filter(|(account, _)| used.contains(account)) {
             let (kind, number) = kind_and_number(*account);

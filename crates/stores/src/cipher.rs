@@ -1,10 +1,10 @@
 //! Encrypts and decrypts one object with age.
 
-use crate::error::{Error, Kind, Result};
 use age::x25519::Identity;
 use bytes::Bytes;
 use std::cell::RefCell;
 use std::io::{self, BufReader, Cursor, Read, Seek, SeekFrom, Write};
+use wizefs_api::error::{Error, Kind, Result};
 
 /// The size of a chunk of age.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -70,7 +70,7 @@ pub(super) fn salvage(identity: &Identity, object: &[u8], size: usize) -> Option
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::offsite::recovery::Recovery;
+    use crate::recovery::Recovery;
 
     #[test]
     fn damage_costs_only_its_own_chunks() {

@@ -1,12 +1,12 @@
 //! The key of an S3 bucket, from the files in which people have it, or from the usual variables.
 
-use super::{Slot, settings};
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
-use crate::text_file;
+use crate::{Slot, settings};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::text_file;
 use zeroize::Zeroizing;
 
 pub(super) const FILE: &str = "key";
@@ -14,11 +14,11 @@ const FORMS: &str = "it may have the id and the secret in two lines, or be an AW
 
 /// It has no `Debug`, so that no trace shows it.
 #[derive(Clone)]
-pub(crate) struct Credentials {
-    pub(crate) id: String,
-    pub(crate) secret: Zeroizing<String>,
+pub struct Credentials {
+    pub id: String,
+    pub secret: Zeroizing<String>,
     /// Of a key that expires.
-    pub(crate) token: Option<Zeroizing<String>>,
+    pub token: Option<Zeroizing<String>>,
 }
 
 /// Values with their names, as the file has them.
@@ -76,7 +76,7 @@ impl Credentials {
     ///
     /// # Errors
     /// Why the text has no key. It begins with "it".
-    pub(crate) fn parse(bytes: &[u8], profile: Option<&str>) -> Result<Credentials, String> {
+    pub fn parse(bytes: &[u8], profile: Option<&str>) -> Result<Credentials, String> {
         if let Some(flaw) = text_file::flaw(bytes) {
             return Err(flaw);
         }
@@ -115,12 +115,12 @@ impl Credentials {
     }
 
     /// The error for a text that [`Credentials::parse`] refuses.
-    pub(crate) fn unusable(what: &str, why: &str) -> Error {
+    pub fn unusable(what: &str, why: &str) -> Error {
         Error::new(Kind::Usage, format!("cannot use {what}: {why}")).hint(FORMS)
     }
 
     /// The key in `file`, or else that in the variables. It is looked for nowhere else.
-    pub(crate) fn find(file: Option<&Path>) -> Result<Credentials> {
+    pub fn find(file: Option<&Path>) -> Result<Credentials> {
         let variable = |name: &str| std::env::var(name).ok().filter(|text| !text.is_empty()).map(Zeroizing::new);
         let Some(file) = file else {
             let (id, secret) = variable("AWS_ACCESS_KEY_ID")
@@ -136,27 +136,30 @@ impl Credentials {
     }
 
     /// The key as a file that [`Credentials::parse`] reads.
-    pub(crate) fn to_text(&self) -> Zeroizing<String> {
+    pub fn to_text(&self) -> Zeroizing<String> {
         let token = self.token.as_ref().map_or("", |token| token.as_str());
         let (id, secret) = (&self.id, self.secret.as_str());
         Zeroizing::new(format!("aws_access_key_id={id}\naws_secret_access_key={secret}\naws_session_token={token}\n"))
     }
 
-    pub(crate) fn load(root: &Root, of: &settings::Settings) -> Result<Credentials> {
+    pub fn load(root: &Root, of: &settings::Settings) -> Result<Credentials> {
         let path = Credentials::path(root, of.slot);
         if !path.exists() {
             let error = Error::new(Kind::Unauthorised, "this machine does not have the key of the store");
-            return Err(error.hint(format!("wizefs offsite add {} --keyfile FILE", crate::name::pasted(&of.store))));
+            return Err(
+                error.hint(format!("wizefs offsite add {} --keyfile FILE", wizefs_api::name::pasted(&of.store)))
+            );
         }
-        Credentials::parse(&settings::read_secret(&path)?, None).map_err(|why| crate::config::unreadable(&path, &why))
+        Credentials::parse(&settings::read_secret(&path)?, None)
+            .map_err(|why| wizefs_datadir::config::unreadable(&path, &why))
     }
 
     /// Where a root keeps the key of a store.
-    pub(crate) fn path(root: &Root, slot: Slot) -> std::path::PathBuf {
+    pub fn path(root: &Root, slot: Slot) -> std::path::PathBuf {
         slot.folder(root).join(FILE)
     }
 
-    pub(crate) fn save(&self, root: &Root, slot: Slot) -> Result<()> {
+    pub fn save(&self, root: &Root, slot: Slot) -> Result<()> {
         settings::save_secret(root, slot, FILE, self.to_text().as_bytes())
     }
 }

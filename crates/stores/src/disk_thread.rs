@@ -1,12 +1,12 @@
 //! Runs the system calls for a store's folder on another thread, because a network disk can block them for ever.
 
-use super::store::Stop;
-use crate::error::{Error, Kind, Result};
+use crate::store::Stop;
 use parking_lot::Mutex;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+use wizefs_api::error::{Error, Kind, Result};
 
 /// The time for one object. A pack needs less than this at 1 Mbit/s.
 const TIMEOUT: Duration = Duration::from_secs(180);

@@ -2,24 +2,25 @@
 //!
 //! A disk that is not mounted looks like an empty folder. So nothing is read or written unless the folder of the steps is there.
 
-use super::disk_thread;
-use super::format::{SPARE, STEPS};
-use super::store::{Backend, Deleted, Listed, Listing, MAX_OBJECT, Stop};
-use crate::atomic_file::Replacement;
-use crate::error::{Error, Kind, Result};
+use crate::disk_thread;
+use crate::format::{SPARE, STEPS};
+use crate::store::{Backend, Deleted, Listed, Listing, MAX_OBJECT, Stop};
 use bytes::Bytes;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, FileExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock, Once};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::atomic_file::Replacement;
 
 /// Objects are written here first, and what a crash leaves here is deleted. A backup may share its disk with other files, so no
 /// folder of the user may have this name.
 const UNFINISHED: &str = ".wizefs-unfinished";
 
 /// Begins the names of the unfinished objects of this process, which may have the same backup open several times.
-static OWN_PREFIX: LazyLock<String> = LazyLock::new(|| format!("{}-{}-", std::process::id(), crate::api::now_us()));
+static OWN_PREFIX: LazyLock<String> = LazyLock::new(|| format!("{}-{}-", std::process::id(), api::now_us()));
 
 #[derive(Clone)]
 pub(super) struct Folder {
@@ -138,7 +139,7 @@ impl Folder {
             return File::open(folder)?.sync_all().map(|()| false);
         }
         self.make_inside(&unfinished).and_then(|()| self.make_inside(folder))?;
-        let temporary = unfinished.join(format!("{}{}", *OWN_PREFIX, crate::random::text()?));
+        let temporary = unfinished.join(format!("{}{}", *OWN_PREFIX, wizefs_api::random::text()?));
         let folder = File::open(folder)?;
         let is_new = match Replacement::write(&temporary, bytes, 0o600)?.rename_new(path) {
             Err(e) if e.kind() == ErrorKind::AlreadyExists => false,
@@ -185,7 +186,7 @@ impl Backend for Folder {
     }
 
     fn delete(&self, name: &str) -> Result<Deleted> {
-        let is_part = name.contains(super::format::BASES);
+        let is_part = name.contains(crate::format::BASES);
         self.with("delete", name, move |_, path| {
             let folder = path.parent().unwrap_or(path);
             if if_there(fs::remove_file(path))?.is_some() {
@@ -208,7 +209,7 @@ mod tests {
     #[test]
     fn the_first_write_deletes_unfinished_objects_and_neither_running_uploads_nor_files_of_the_user() {
         let disk = tempfile::tempdir().unwrap();
-        let unfinished = disk.path().join(UNFINISHED).join(crate::random::text().unwrap());
+        let unfinished = disk.path().join(UNFINISHED).join(wizefs_api::random::text().unwrap());
         let of_the_user = ["tmp/thesis.odt", "tmp/d41d8cd98f00b204e9800998ecf8427e"].map(|name| disk.path().join(name));
         let running = disk.path().join(UNFINISHED).join(&*OWN_PREFIX);
         for path in of_the_user.iter().chain([&unfinished, &running]) {

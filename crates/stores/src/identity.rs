@@ -1,10 +1,10 @@
 //! Tells the stores of one root apart by the writer of their last step, so that disks can take turns at one place.
 
-use super::format::Writer;
-use super::settings::Settings;
-use super::{Slot, Store, Table, notes};
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
+use crate::format::Writer;
+use crate::settings::Settings;
+use crate::{Slot, Store, Table, notes};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::Root;
 use wizefs_ledger::{Ledger, LedgerError, Row};
 
 /// An empty value stands for a missing row.
@@ -17,7 +17,7 @@ fn unreadable(error: LedgerError) -> Error {
 }
 
 /// The row which says that a writer is that of a removed store, unless a store has it again.
-pub(crate) fn removed_row(writer: Writer) -> Row {
+pub fn removed_row(writer: Writer) -> Row {
     ([notes::REMOVED_WRITERS, &writer].concat(), Some(Vec::new()))
 }
 
@@ -26,28 +26,28 @@ fn is_removed(ledger: &Ledger, writer: Writer) -> Result<bool> {
 }
 
 /// Whether the place of a store may show another one with the same key. A removed disk still exists.
-pub(crate) fn has_lookalikes(root: &Root, ledger: &Ledger) -> Result<bool> {
+pub fn has_lookalikes(root: &Root, ledger: &Ledger) -> Result<bool> {
     Ok(Slot::used(root).len() > 1 || notes::has_any(ledger, notes::REMOVED_WRITERS).map_err(unreadable)?)
 }
 
 /// The writers that a store had before this root was rescued, or has taken it over.
-pub(crate) fn former_writers(ledger: &Ledger, slot: Slot) -> Result<Vec<Writer>> {
+pub fn former_writers(ledger: &Ledger, slot: Slot) -> Result<Vec<Writer>> {
     Ok(read(ledger, slot, Table::FormerWriters)?.as_chunks().0.to_vec())
 }
 
-pub(crate) fn former_writers_row(slot: Slot, writers: &[Writer]) -> Row {
+pub fn former_writers_row(slot: Slot, writers: &[Writer]) -> Row {
     (slot.key(Table::FormerWriters, &[]), Some(writers.concat()))
 }
 
 /// Those, and the writer of this root. Its position begins with that.
-pub(crate) fn writers(ledger: &Ledger, slot: Slot) -> Result<Vec<Writer>> {
+pub fn writers(ledger: &Ledger, slot: Slot) -> Result<Vec<Writer>> {
     let mut writers = former_writers(ledger, slot)?;
     writers.extend(read(ledger, slot, Table::Position)?.first_chunk());
     Ok(writers)
 }
 
 /// The store of this root that has had a writer.
-pub(crate) fn store_of(root: &Root, ledger: &Ledger, writer: Writer) -> Result<Option<Settings>> {
+pub fn store_of(root: &Root, ledger: &Ledger, writer: Writer) -> Result<Option<Settings>> {
     for settings in Settings::readable(root) {
         if writers(ledger, settings.slot)?.contains(&writer) {
             return Ok(Some(settings));
@@ -61,12 +61,12 @@ fn unknown_disk(own: &Settings) -> Error {
     let text = format!("{} has a backup of this root that it has not written, and that may be newer", own.store);
     Error::new(Kind::Busy, text).hint(format!(
         "to get it, rescue into an empty root folder with --from {0}. If this root counts: wizefs offsite add {0} --as NAME --take-over",
-        crate::name::pasted(&own.store)
+        wizefs_api::name::pasted(&own.store)
     ))
 }
 
 /// If a root has several stores, one is away while its place has another of them, or none at all.
-pub(crate) fn expect_no_other(root: &Root, ledger: &Ledger, slot: Slot, store: &Store) -> Result<()> {
+pub fn expect_no_other(root: &Root, ledger: &Ledger, slot: Slot, store: &Store) -> Result<()> {
     if !has_lookalikes(root, ledger)? {
         return Ok(());
     }

@@ -2,24 +2,24 @@
 //!
 //! Nothing here knows a node. `features/offsite` sends, checks and rescues, and `node/versions/remote.rs` fetches packs.
 
-pub(crate) mod accounts;
-pub(crate) mod apart;
+pub mod accounts;
+pub mod apart;
 mod cipher;
-pub(crate) mod credentials;
+pub mod credentials;
 mod disk_thread;
 mod folder;
-pub(crate) mod format;
-pub(crate) mod identity;
-pub(crate) mod notes;
-pub(crate) mod rebuild;
-pub(crate) mod recovery;
-pub(crate) mod s3;
-pub(crate) mod settings;
+pub mod format;
+pub mod identity;
+pub mod notes;
+pub mod rebuild;
+pub mod recovery;
+pub mod s3;
+pub mod settings;
 mod slot;
-pub(crate) mod small_files;
-pub(crate) mod spool;
+pub mod small_files;
+pub mod spool;
 mod store;
-pub(crate) mod waiting;
+pub mod waiting;
 
-pub(crate) use slot::{Slot, Table};
-pub(crate) use store::{Deleted, Listing, PackRead, Stop, Store, Written, damaged};
+pub use slot::{Slot, Table};
+pub use store::{Deleted, Listing, PackRead, Stop, Store, Written, damaged};

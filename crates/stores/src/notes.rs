@@ -2,53 +2,53 @@
 //!
 //! A note is for all stores. Before an upload, each store gets its own copy of it.
 
-use super::rebuild::Contents;
-use super::{Slot, Table, settings};
-use crate::api::now_us;
-use crate::root::Root;
+use crate::rebuild::Contents;
+use crate::{Slot, Table, settings};
 use borsh::{BorshDeserialize, BorshSerialize};
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
+use wizefs_api::now_us;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::{BucketId, Ledger, LedgerError, Row};
 
 /// Begins the row of an [`Erased`]. The id of the bucket and a time follow.
 const ERASED: &[u8] = b"offsite/erased/";
 /// Begins a row whose value is the key of a changed private row. A time and that key follow.
-pub(crate) const CHANGED: &[u8] = b"offsite/changed/";
+pub const CHANGED: &[u8] = b"offsite/changed/";
 /// Begins the private rows of a shard about its main chain. They have the proofs of its anchors, so the store gets them.
-pub(crate) const MAIN_CHAIN: &str = "main/";
+pub const MAIN_CHAIN: &str = "main/";
 /// Begins the row with the key file of a deleted bucket, while its backup waits. Its id follows.
-pub(crate) const KEY_FILES: &[u8] = b"offsite/key/";
+pub const KEY_FILES: &[u8] = b"offsite/key/";
 /// The row of the clock that the waits use.
-pub(crate) const CLOCK: &[u8] = b"offsite/clock";
+pub const CLOCK: &[u8] = b"offsite/clock";
 /// Begins the row that describes the backup of a protected archive. The id of its bucket follows.
-pub(crate) const ARCHIVES: &[u8] = b"archive/";
+pub const ARCHIVES: &[u8] = b"archive/";
 /// The row that is there once somebody else has seen another history of this log.
-pub(crate) const SECOND_HISTORY: &[u8] = b"second-history";
+pub const SECOND_HISTORY: &[u8] = b"second-history";
 /// Begins the row of each writer of a store that was removed while others stayed.
-pub(crate) const REMOVED_WRITERS: &[u8] = b"offsite/removed/";
+pub const REMOVED_WRITERS: &[u8] = b"offsite/removed/";
 /// The rows that go with the last store.
-pub(crate) const SHARED: [&[u8]; 5] = [ERASED, CHANGED, KEY_FILES, CLOCK, REMOVED_WRITERS];
+pub const SHARED: [&[u8]; 5] = [ERASED, CHANGED, KEY_FILES, CLOCK, REMOVED_WRITERS];
 
 /// One distribution at a time, or a store could get a note again that it has just cleared.
 static DISTRIBUTING: Mutex<()> = Mutex::new(());
 
 /// Keys and values.
-pub(crate) type Rows = Vec<(Vec<u8>, Vec<u8>)>;
+pub type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
 /// A person has erased something in a bucket, so it must leave the stores too.
 #[derive(Debug, Clone, Default, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Erased {
+pub struct Erased {
     /// All versions that were replaced before this position are erased.
-    pub(crate) before: u64,
+    pub before: u64,
     /// The files whose earlier extended attributes are erased.
-    pub(crate) inodes: Vec<u64>,
+    pub inodes: Vec<u64>,
     /// Whether the store was away meanwhile.
-    pub(crate) was_away: bool,
+    pub was_away: bool,
 }
 
-pub(crate) fn scan(ledger: &Ledger, prefix: &[u8]) -> Result<Rows, LedgerError> {
+pub fn scan(ledger: &Ledger, prefix: &[u8]) -> Result<Rows, LedgerError> {
     let mut rows = Rows::new();
     ledger.local_scan(prefix, &mut |key, value| {
         rows.push((key.to_vec(), value.to_vec()));
@@ -57,7 +57,7 @@ pub(crate) fn scan(ledger: &Ledger, prefix: &[u8]) -> Result<Rows, LedgerError> 
     Ok(rows)
 }
 
-pub(crate) fn has_any(ledger: &Ledger, prefix: &[u8]) -> Result<bool, LedgerError> {
+pub fn has_any(ledger: &Ledger, prefix: &[u8]) -> Result<bool, LedgerError> {
     let mut has_one = false;
     ledger.local_scan(prefix, &mut |_, _| {
         has_one = true;
@@ -67,7 +67,7 @@ pub(crate) fn has_any(ledger: &Ledger, prefix: &[u8]) -> Result<bool, LedgerErro
 }
 
 /// Give each store its copy of the new notes.
-pub(crate) fn distribute(root: &Root, ledger: &Ledger) -> Result<(), LedgerError> {
+pub fn distribute(root: &Root, ledger: &Ledger) -> Result<(), LedgerError> {
     let _distributing = DISTRIBUTING.lock();
     let slots = Slot::used(root);
     let mut rows: Vec<Row> = Vec::new();
@@ -82,34 +82,30 @@ pub(crate) fn distribute(root: &Root, ledger: &Ledger) -> Result<(), LedgerError
 
 impl Erased {
     /// The note for all stores. `None` without one.
-    pub(crate) fn row(&self, root: &Root, bucket: &BucketId) -> Option<Row> {
+    pub fn row(&self, root: &Root, bucket: &BucketId) -> Option<Row> {
         let key = [ERASED, &bucket.0, &stamped(&[])].concat();
         settings::is_set(root).then(|| (key, borsh::to_vec(self).ok()))
     }
 
     /// The note for one store.
-    pub(crate) fn row_for(&self, slot: Slot, bucket: &BucketId) -> Row {
+    pub fn row_for(&self, slot: Slot, bucket: &BucketId) -> Row {
         (slot.key(Table::Erased, &[&bucket.0, &stamped(&[])[..]].concat()), borsh::to_vec(self).ok())
     }
 
     /// One such note for each bucket that a store has.
-    pub(crate) fn rows_for_all(&self, slot: Slot, contents: &Contents) -> Vec<Row> {
+    pub fn rows_for_all(&self, slot: Slot, contents: &Contents) -> Vec<Row> {
         let buckets: BTreeSet<BucketId> = contents.packs.keys().map(|pack| pack.bucket).collect();
         buckets.iter().map(|id| self.row_for(slot, id)).collect()
     }
 
     /// The buckets of which a store has notes.
-    pub(crate) fn buckets(ledger: &Ledger, slot: Slot) -> Result<BTreeSet<BucketId>, LedgerError> {
+    pub fn buckets(ledger: &Ledger, slot: Slot) -> Result<BTreeSet<BucketId>, LedgerError> {
         let notes = slot.scan(ledger, Table::Erased, &[])?;
         Ok(notes.iter().filter_map(|(key, _)| key.first_chunk().copied().map(wizefs_ledger::Hash)).collect())
     }
 
     /// The notes of one store, about one bucket or all, each with its key. One that cannot be decoded still causes a sweep.
-    pub(crate) fn all(
-        ledger: &Ledger,
-        slot: Slot,
-        bucket: Option<&BucketId>,
-    ) -> Result<Vec<(Vec<u8>, Erased)>, LedgerError> {
+    pub fn all(ledger: &Ledger, slot: Slot, bucket: Option<&BucketId>) -> Result<Vec<(Vec<u8>, Erased)>, LedgerError> {
         let notes = scan(ledger, &slot.key(Table::Erased, bucket.map_or(&[], |id| &id.0)))?;
         Ok(notes.into_iter().map(|(key, value)| (key, borsh::from_slice(&value).unwrap_or_default())).collect())
     }
@@ -121,12 +117,12 @@ pub(super) fn stamped(rest: &[u8]) -> Vec<u8> {
 }
 
 /// A private row that each base has, and the note which lets the next step take it.
-pub(crate) fn backed_up(row: Row) -> [Row; 2] {
+pub fn backed_up(row: Row) -> [Row; 2] {
     let note = ([CHANGED, &stamped(&row.0)].concat(), Some(row.0.clone()));
     [row, note]
 }
 
 /// Write such a row, in a root with or without a store.
-pub(crate) fn write_backed_up(root: &Root, ledger: &Ledger, row: Row) -> Result<(), LedgerError> {
+pub fn write_backed_up(root: &Root, ledger: &Ledger, row: Row) -> Result<(), LedgerError> {
     if settings::is_set(root) { ledger.write_local(&backed_up(row)) } else { ledger.write_local(&[row]) }
 }

@@ -1,13 +1,14 @@
 //! Makes the keys and the ledger of a root from the last base of a store and the steps behind it.
 
-use super::format::{Base, Changes, PackName, StoredPack, decode, encode, step_name};
-use super::small_files::{self, SmallFiles};
-use super::spool::Spool;
-use super::{Store, damaged};
-use crate::error::{Error, Kind, Result};
-use crate::root::{Root, format};
+use crate::format::{Base, Changes, PackName, StoredPack, decode, encode, step_name};
+use crate::small_files::{self, SmallFiles};
+use crate::spool::Spool;
+use crate::{Store, damaged};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::{Root, format};
+use wizefs_datadir::wallets::DEFAULT;
 use wizefs_ledger::stake::FinalBlock;
 use wizefs_ledger::store::StoreError;
 use wizefs_ledger::{Arrival, Ledger, LedgerError, LogKey, OpenOptions, Wallet};
@@ -18,24 +19,24 @@ const STEPS_AT_ONCE: usize = 8;
 const BLOCK_BYTES_AT_ONCE: usize = 4 << 20;
 
 /// What a store has at one step.
-pub(crate) struct Contents {
-    pub(crate) base: Base,
-    pub(crate) packs: BTreeMap<PackName, StoredPack>,
-    pub(crate) files: SmallFiles,
+pub struct Contents {
+    pub base: Base,
+    pub packs: BTreeMap<PackName, StoredPack>,
+    pub files: SmallFiles,
     /// The numbers of the step with the base, and of the last one that was read.
-    pub(crate) first: u64,
-    pub(crate) last: u64,
-    pub(crate) last_hash: [u8; 32],
+    pub first: u64,
+    pub last: u64,
+    pub last_hash: [u8; 32],
     /// The steps that say only who has the store.
-    pub(crate) claims: Vec<u64>,
+    pub claims: Vec<u64>,
     /// Why later steps cannot be used.
-    pub(crate) gap: Option<String>,
+    pub gap: Option<String>,
     /// All changes, without the pieces of the chain.
     spool: Spool,
 }
 
 /// Gets the bytes that were read since its last call, and may stop the work.
-pub(crate) type Advance<'a> = &'a dyn Fn(u64) -> Result<()>;
+pub type Advance<'a> = &'a dyn Fn(u64) -> Result<()>;
 
 fn failed(error: StoreError) -> Error {
     let kind = match error {
@@ -79,7 +80,7 @@ impl Contents {
     ///
     /// # Errors
     /// [`Kind::Damaged`] if there is no such base.
-    pub(crate) fn newest(store: &Store, steps: &BTreeSet<u64>, root: &Root, advance: Advance<'_>) -> Result<Contents> {
+    pub fn newest(store: &Store, steps: &BTreeSet<u64>, root: &Root, advance: Advance<'_>) -> Result<Contents> {
         let last = steps.last().copied().unwrap_or_default();
         let mut damage: Option<Error> = None;
         let mut end = u64::MAX;
@@ -95,12 +96,7 @@ impl Contents {
     }
 
     /// As [`Contents::newest`], with the steps from `first` to `last`.
-    pub(crate) fn read(
-        store: &Store,
-        (first, last): (u64, u64),
-        root: &Root,
-        advance: Advance<'_>,
-    ) -> Result<Contents> {
+    pub fn read(store: &Store, (first, last): (u64, u64), root: &Root, advance: Advance<'_>) -> Result<Contents> {
         let (step, last_hash) = store.step(first)?;
         let base = step.base.ok_or_else(|| damaged(format!("{} in the store has no base", step_name(first))))?;
         // An earlier try may have left a part of it. If that stays, the arrival below fails.
@@ -137,7 +133,7 @@ impl Contents {
     fn read_steps(&mut self, store: &Store, last: u64, advance: Advance<'_>) -> Result<()> {
         while self.last < last {
             let numbers: Vec<u64> = (self.last + 1..=last).take(STEPS_AT_ONCE).collect();
-            for read in crate::parallel::map(STEPS_AT_ONCE, numbers, |number| store.step(number)) {
+            for read in wizefs_runner::parallel::map(STEPS_AT_ONCE, numbers, |number| store.step(number)) {
                 let (step, hash) = read?;
                 if step.previous != self.last_hash || step.first != self.first {
                     let name = step_name(step.number);
@@ -167,7 +163,7 @@ impl Contents {
     }
 
     /// All changes, in their order.
-    pub(crate) fn changes(&self) -> impl Iterator<Item = Result<Changes>> {
+    pub fn changes(&self) -> impl Iterator<Item = Result<Changes>> {
         self.spool.objects().map(|object| decode(&object?))
     }
 
@@ -175,14 +171,14 @@ impl Contents {
     ///
     /// # Errors
     /// [`Kind::Damaged`] if the ledger is not valid; [`Kind::ConfigParse`] if its format is newer.
-    pub(crate) fn open_ledger(&self, root: &Root, advance: Advance<'_>) -> Result<Ledger> {
+    pub fn open_ledger(&self, root: &Root, advance: Advance<'_>) -> Result<Ledger> {
         if let Some(file) = self.files.get(format::FILE) {
             format::expect_known_backup(&file.bytes)?;
         }
         for (path, file) in self.files.iter().filter(|(path, _)| path.starts_with("wallets/")) {
             small_files::write(root, path, file)?;
         }
-        let wallet = Wallet::load(&root.wallets().join(crate::wallets::DEFAULT)).map_err(invalid)?;
+        let wallet = Wallet::load(&root.wallets().join(DEFAULT)).map_err(invalid)?;
         let options = OpenOptions::new(wallet, LogKey::load(&root.log_key()).map_err(invalid)?);
         let ledger = Ledger::open(&root.ledger(), options).map_err(invalid)?;
 

@@ -1,16 +1,16 @@
 //! The recovery file: an identity of age, with the addresses of the stores and the key of the log in comments.
 
-use super::Slot;
-use super::settings::{self, Settings};
-use crate::error::{Error, Kind, Result};
-use crate::name::pasted;
-use crate::root::Root;
-use crate::text_file;
-use crate::web::Certificates;
+use crate::Slot;
+use crate::settings::{self, Settings};
 use age::secrecy::ExposeSecret;
 use age::x25519::Identity;
 use bech32::{Bech32, Hrp};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::text_file;
+use wizefs_web::Certificates;
 use zeroize::Zeroizing;
 
 const FILE: &str = "recovery";
@@ -19,27 +19,27 @@ const PREFIX: &str = "AGE-SECRET-KEY-";
 const KEY_CHARS: usize = 74;
 
 #[derive(Clone)]
-pub(crate) struct Recovery {
-    pub(crate) identity: Identity,
-    pub(crate) store: Option<String>,
-    pub(crate) region: Option<String>,
+pub struct Recovery {
+    pub identity: Identity,
+    pub store: Option<String>,
+    pub region: Option<String>,
     /// The verifier key of the log.
-    pub(crate) log: Option<String>,
-    pub(crate) ca: Certificates,
+    pub log: Option<String>,
+    pub ca: Certificates,
     /// The other stores that it opens.
-    pub(crate) also: Vec<Place>,
+    pub also: Vec<Place>,
 }
 
 /// How a store is reached, without its key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Place {
-    pub(crate) store: String,
-    pub(crate) region: Option<String>,
-    pub(crate) ca: Certificates,
+pub struct Place {
+    pub store: String,
+    pub region: Option<String>,
+    pub ca: Certificates,
 }
 
 impl Place {
-    pub(crate) fn of(settings: &Settings) -> Place {
+    pub fn of(settings: &Settings) -> Place {
         Place { store: settings.store.clone(), region: Some(settings.region.clone()), ca: settings.ca.clone() }
     }
 }
@@ -64,15 +64,16 @@ fn further_places<'t>(comments: impl Iterator<Item = (&'t str, &'t str)>) -> Vec
 
 impl Recovery {
     /// The identity is one of X25519, because the age of most systems reads no other. Its public half stays secret too.
-    pub(crate) fn generate(log: String) -> Result<Recovery> {
-        let secret = crate::random::bytes::<32>().map_err(|e| Error::io(Kind::Internal, "cannot make a key", &e))?;
+    pub fn generate(log: String) -> Result<Recovery> {
+        let secret =
+            wizefs_api::random::bytes::<32>().map_err(|e| Error::io(Kind::Internal, "cannot make a key", &e))?;
         let text = bech32::encode_upper::<Bech32>(Hrp::parse_unchecked(PREFIX), &*Zeroizing::new(secret));
         let text = Zeroizing::new(text.expect("invariant: 32 bytes fit into Bech32"));
         Ok(Recovery { log: Some(log), ..Recovery::parse(text.as_bytes(), "a new key")? })
     }
 
     /// The same key, for the stores with these settings. Disks that take turns have one place.
-    pub(crate) fn at(self, stores: &[Settings]) -> Recovery {
+    pub fn at(self, stores: &[Settings]) -> Recovery {
         let mut places: Vec<Place> = Vec::new();
         for settings in stores {
             if places.iter().all(|place| place.store != settings.store) {
@@ -85,16 +86,16 @@ impl Recovery {
     }
 
     /// The stores that it names.
-    pub(crate) fn places(&self) -> Vec<Place> {
+    pub fn places(&self) -> Vec<Place> {
         let first = self.store.clone().map(|store| Place { store, region: self.region.clone(), ca: self.ca.clone() });
         first.into_iter().chain(self.also.iter().cloned()).collect()
     }
 
-    pub(crate) fn has_key_of(&self, other: &Recovery) -> bool {
+    pub fn has_key_of(&self, other: &Recovery) -> bool {
         self.identity.to_public() == other.identity.to_public()
     }
 
-    pub(crate) fn to_text(&self) -> Zeroizing<String> {
+    pub fn to_text(&self) -> Zeroizing<String> {
         let mut text = Zeroizing::new(String::with_capacity(4096));
         text.push_str(
             "# This file opens the files and keys of a wizefs root. Keep it secret, and away from that machine.\n",
@@ -116,7 +117,7 @@ impl Recovery {
     }
 
     /// `from` says where the text came from.
-    pub(crate) fn parse(bytes: &[u8], from: &str) -> Result<Recovery> {
+    pub fn parse(bytes: &[u8], from: &str) -> Result<Recovery> {
         if let Some(flaw) = text_file::flaw(bytes) {
             return Err(
                 Error::new(Kind::Usage, format!("{from} is not a recovery file, because {flaw}")).without_hint()
@@ -144,16 +145,16 @@ impl Recovery {
         Ok(Recovery { identity, ca, also, store: comment("store"), region: comment("region"), log: comment("log") })
     }
 
-    pub(crate) fn read(path: &Path) -> Result<Recovery> {
+    pub fn read(path: &Path) -> Result<Recovery> {
         Recovery::parse(&settings::read_secret(path)?, &path.display().to_string())
     }
 
     /// Where a root keeps its own copy.
-    pub(crate) fn path(root: &Root) -> PathBuf {
+    pub fn path(root: &Root) -> PathBuf {
         settings::folder(root).join(FILE)
     }
 
-    pub(crate) fn load(root: &Root) -> Result<Recovery> {
+    pub fn load(root: &Root) -> Result<Recovery> {
         Recovery::read(&Recovery::path(root)).map_err(|error| {
             error.hint(format!(
                 "replace it with your recovery file: install -m 600 FILE {}",
@@ -162,7 +163,7 @@ impl Recovery {
         })
     }
 
-    pub(crate) fn save(&self, root: &Root) -> Result<()> {
+    pub fn save(&self, root: &Root) -> Result<()> {
         settings::save_secret(root, Slot::FIRST, FILE, self.to_text().as_bytes())
     }
 }
@@ -170,7 +171,7 @@ impl Recovery {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::offsite::settings::Address;
+    use crate::settings::Address;
 
     #[test]
     fn a_recovery_file_is_read_however_it_was_saved() {

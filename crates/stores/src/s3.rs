@@ -3,15 +3,13 @@
 //! The crate `rusty-s3` only signs requests, so retries and timeouts are ours. Its parser of listings accepts only the namespace
 //! of AWS. The crate `object_store` does not fit, because it would ask a cloud's metadata service for keys.
 
-pub(crate) mod listing;
-pub(crate) mod refusal;
-pub(crate) mod transfer;
+pub mod listing;
+pub mod refusal;
+pub mod transfer;
 
-use super::credentials::Credentials;
-use super::settings::Settings;
-use super::store::{Backend, Deleted, Listing, Stop, damaged};
-use crate::error::{Error, Kind, Result};
-use crate::web::WebClient;
+use crate::credentials::Credentials;
+use crate::settings::Settings;
+use crate::store::{Backend, Deleted, Listing, Stop, damaged};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -23,6 +21,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use transfer::{Failure, Reply};
 use url::Url;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_web::WebClient;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A signature is valid for this long. Servers check it when a request begins.

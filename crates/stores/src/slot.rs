@@ -1,18 +1,18 @@
 //! Where a root keeps its state about each of its stores: a folder, and private rows of the ledger.
 
-use super::settings;
-use crate::root::Root;
+use crate::settings;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::{Ledger, LedgerError, Row};
 
 /// One of the places for a store. Its number means nothing on another machine.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Slot(usize);
+pub struct Slot(usize);
 
 /// The kinds of rows that each store has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Table {
+pub enum Table {
     Position,
     Health,
     /// Exists if the last base and all later steps were written twice.
@@ -57,64 +57,63 @@ const TABLES: [(Table, &str); 14] = [
     (Table::Changed, "to-send/"),
     (Table::Erased, "to-erase/"),
 ];
-
 /// The tables that the store has too, so that a rescue knows them.
 const BACKED_UP: [Table; 2] = [Table::Waiting, Table::Doubt];
 
 impl Slot {
     /// The most stores of a root.
-    pub(crate) const COUNT: usize = 8;
+    pub const COUNT: usize = 8;
     /// That of a root with one store, and of the store from which a root was rescued.
-    pub(crate) const FIRST: Slot = Slot(0);
+    pub const FIRST: Slot = Slot(0);
 
-    pub(crate) fn all() -> impl Iterator<Item = Slot> {
+    pub fn all() -> impl Iterator<Item = Slot> {
         (0..Slot::COUNT).map(Slot)
     }
 
     /// Those that have a store, even if its settings cannot be used.
-    pub(crate) fn used(root: &Root) -> Vec<Slot> {
+    pub fn used(root: &Root) -> Vec<Slot> {
         Slot::all().filter(|slot| slot.is_used(root)).collect()
     }
 
-    pub(crate) fn is_used(self, root: &Root) -> bool {
+    pub fn is_used(self, root: &Root) -> bool {
         !matches!(self.folder(root).join(settings::FILE).try_exists(), Ok(false))
     }
 
-    pub(crate) fn number(self) -> usize {
+    pub fn number(self) -> usize {
         self.0
     }
 
-    pub(crate) fn folder(self, root: &Root) -> PathBuf {
+    pub fn folder(self, root: &Root) -> PathBuf {
         let top = settings::folder(root);
         if self == Slot::FIRST { top } else { top.join(self.0.to_string()) }
     }
 
-    pub(crate) fn key(self, table: Table, rest: &[u8]) -> Vec<u8> {
+    pub fn key(self, table: Table, rest: &[u8]) -> Vec<u8> {
         let number = if self == Slot::FIRST { String::new() } else { self.0.to_string() };
         let tag = TABLES.iter().find(|(known, _)| *known == table).map_or("", |(_, tag)| tag);
         [b"offsite", number.as_bytes(), b"/", tag.as_bytes(), rest].concat()
     }
 
     /// The key of the same row in another slot, if the store has such rows too. Its steps always use the first slot.
-    pub(crate) fn moved_key(self, key: &[u8], to: Slot) -> Option<Vec<u8>> {
+    pub fn moved_key(self, key: &[u8], to: Slot) -> Option<Vec<u8>> {
         BACKED_UP.iter().find_map(|table| Some(to.key(*table, key.strip_prefix(&self.key(*table, &[])[..])?)))
     }
 
     /// What the keys of those rows begin with.
-    pub(crate) fn backed_up_prefixes(self) -> impl Iterator<Item = Vec<u8>> {
+    pub fn backed_up_prefixes(self) -> impl Iterator<Item = Vec<u8>> {
         BACKED_UP.into_iter().map(move |table| self.key(table, &[]))
     }
 
     /// Such a row, and the note which lets the next step take it.
-    pub(crate) fn backed_up(self, row: Row) -> [Row; 2] {
-        let note = (self.key(Table::Changed, &super::notes::stamped(&row.0)), Some(row.0.clone()));
+    pub fn backed_up(self, row: Row) -> [Row; 2] {
+        let note = (self.key(Table::Changed, &crate::notes::stamped(&row.0)), Some(row.0.clone()));
         [row, note]
     }
 
     /// The rows of a table whose keys continue with `start`. Each has the whole rest of its key.
-    pub(crate) fn scan(self, ledger: &Ledger, table: Table, start: &[u8]) -> Result<super::notes::Rows, LedgerError> {
+    pub fn scan(self, ledger: &Ledger, table: Table, start: &[u8]) -> Result<crate::notes::Rows, LedgerError> {
         let skipped = self.key(table, &[]).len();
-        let mut rows = super::notes::Rows::new();
+        let mut rows = crate::notes::Rows::new();
         ledger.local_scan(&self.key(table, start), &mut |key, value| {
             rows.push((key[skipped..].to_vec(), value.to_vec()));
             ControlFlow::Continue(())
@@ -123,12 +122,12 @@ impl Slot {
     }
 
     /// Whether there is any such row.
-    pub(crate) fn has_rows(self, ledger: &Ledger, table: Table, start: &[u8]) -> Result<bool, LedgerError> {
-        super::notes::has_any(ledger, &self.key(table, start))
+    pub fn has_rows(self, ledger: &Ledger, table: Table, start: &[u8]) -> Result<bool, LedgerError> {
+        crate::notes::has_any(ledger, &self.key(table, start))
     }
 
     /// The end of the log was replaced. So the store gets a new base, and each bucket is compared with its packs again.
-    pub(crate) fn forget_log(self, ledger: &Ledger) -> Result<(), LedgerError> {
+    pub fn forget_log(self, ledger: &Ledger) -> Result<(), LedgerError> {
         let sent = self.scan(ledger, Table::Sent, &[])?;
         // The rows stay, because a migration takes packs without one for those of format 0.
         let mut rows: Vec<Row> = sent.iter().map(|(id, _)| (self.key(Table::Sent, id), Some(Vec::new()))).collect();
@@ -136,7 +135,7 @@ impl Slot {
         ledger.write_local(&rows)
     }
 
-    pub(crate) fn clear_rows(self, ledger: &Ledger) -> Result<(), LedgerError> {
+    pub fn clear_rows(self, ledger: &Ledger) -> Result<(), LedgerError> {
         TABLES.iter().try_for_each(|(table, _)| ledger.clear_local(&self.key(*table, &[])))
     }
 }
@@ -151,7 +150,7 @@ mod tests {
         for slot in Slot::all() {
             prefixes.extend(TABLES.map(|(table, _)| slot.key(table, &[])));
         }
-        prefixes.extend(super::super::notes::SHARED.map(<[u8]>::to_vec));
+        prefixes.extend(crate::notes::SHARED.map(<[u8]>::to_vec));
 
         for prefix in &prefixes {
             assert_eq!(prefixes.iter().filter(|other| other.starts_with(prefix)).count(), 1, "{prefix:?}");

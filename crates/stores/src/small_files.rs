@@ -1,17 +1,16 @@
 //! The keys and settings of a root, which go into the store beside its ledger and its packs.
 
-use super::format::SmallFile;
-use crate::config;
-use crate::error::{Error, Kind, Result};
-use crate::last_valid;
-use crate::name::BucketName;
-use crate::root::{Root, format, make_folder};
-use crate::who::Users;
+use crate::format::SmallFile;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Component, Path};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_datadir::root::{Root, format, make_folder};
+use wizefs_datadir::users::Users;
+use wizefs_datadir::{config, last_valid};
 
 /// Their paths below the root. `*` is any name.
 const PATTERNS: [&str; 14] = [
@@ -36,17 +35,15 @@ const VALIDATED: [(&str, Validity); 2] =
     [(config::file::NAME, config::file::is_valid), (Users::FILE, Users::are_valid)];
 /// A larger file is none of ours, in bytes.
 const MAX_BYTES: u64 = 4 << 20;
-
 /// The name among the files of a bucket for the rights of its adopted folder, which are not on the ledger.
-pub(crate) const TOP: &str = "top";
-
+pub const TOP: &str = "top";
 const ACL: &str = "system.posix_acl_access";
 
 /// Files by their paths below the root.
-pub(crate) type SmallFiles = BTreeMap<String, SmallFile>;
+pub type SmallFiles = BTreeMap<String, SmallFile>;
 
 /// Whether no earlier content of this file may stay in the store, because a new one ends a key or a passphrase.
-pub(crate) fn is_key(path: &str) -> bool {
+pub fn is_key(path: &str) -> bool {
     path.starts_with("wallets/") || path.ends_with("/wizefs.key")
 }
 
@@ -87,7 +84,7 @@ fn add(root: &Path, path: String, found: &mut SmallFiles) -> io::Result<()> {
 }
 
 /// Whether this is one of the validated files, and valid. `None` for the others.
-pub(crate) fn is_valid(path: &str, file: &SmallFile) -> Option<bool> {
+pub fn is_valid(path: &str, file: &SmallFile) -> Option<bool> {
     let (_, is_valid) = VALIDATED.iter().find(|(name, _)| *name == path)?;
     Some(is_valid(&file.bytes))
 }
@@ -101,7 +98,7 @@ fn add_last_valid(root: &Path, name: &str, is_valid: Validity, found: &mut Small
 }
 
 /// Read all of them.
-pub(crate) fn read(root: &Root) -> Result<SmallFiles> {
+pub fn read(root: &Root) -> Result<SmallFiles> {
     let failed = |name: &str, e: io::Error| {
         Error::io(Kind::ConfigOpen, format!("cannot read {}", root.path().join(name).display()), &e)
     };
@@ -124,7 +121,7 @@ pub(crate) fn read(root: &Root) -> Result<SmallFiles> {
 }
 
 /// Write one of them durably.
-pub(crate) fn write(root: &Root, path: &str, file: &SmallFile) -> Result<()> {
+pub fn write(root: &Root, path: &str, file: &SmallFile) -> Result<()> {
     if !is_below(Path::new(path)) {
         return Err(
             Error::new(Kind::Damaged, format!("the store has a file outside the root: {path:?}")).without_hint()
@@ -141,7 +138,7 @@ pub(crate) fn write(root: &Root, path: &str, file: &SmallFile) -> Result<()> {
 }
 
 /// An adopted path and the folders above it, each with the name of the small file for its rights.
-pub(crate) fn tops<'p>(bucket: &BucketName, path: &'p Path) -> Vec<(String, &'p Path)> {
+pub fn tops<'p>(bucket: &BucketName, path: &'p Path) -> Vec<(String, &'p Path)> {
     let name = |level: usize| match level {
         0 => format!("buckets/{bucket}/{TOP}"),
         _ => format!("buckets/{bucket}/{TOP}{level}"),
@@ -150,7 +147,7 @@ pub(crate) fn tops<'p>(bucket: &BucketName, path: &'p Path) -> Vec<(String, &'p 
 }
 
 /// The small files of [`tops`], for the folders that are there.
-pub(crate) fn read_tops(bucket: &BucketName, path: &Path) -> SmallFiles {
+pub fn read_tops(bucket: &BucketName, path: &Path) -> SmallFiles {
     let rights = |folder: &Path| if folder == path { top_of(folder) } else { parent_of(folder) };
     tops(bucket, path).into_iter().filter_map(|(file, folder)| Some((file, rights(folder)?))).collect()
 }
@@ -165,8 +162,8 @@ pub(crate) fn top_of(folder: &Path) -> Option<SmallFile> {
     })
 }
 
-/// As [`top_of`], with the ACL behind those bytes. No snapshot has that of a folder above a bucket.
-pub(crate) fn parent_of(folder: &Path) -> Option<SmallFile> {
+/// As `top_of`, with the ACL behind those bytes. No snapshot has that of a folder above a bucket.
+pub fn parent_of(folder: &Path) -> Option<SmallFile> {
     let mut rights = top_of(folder)?;
     let mut acl = vec![0; 64 << 10];
     // Most folders have none.
@@ -176,12 +173,12 @@ pub(crate) fn parent_of(folder: &Path) -> Option<SmallFile> {
 }
 
 /// Whether the bytes of [`parent_of`] have an ACL.
-pub(crate) fn has_acl(rights: &SmallFile) -> bool {
+pub fn has_acl(rights: &SmallFile) -> bool {
     rights.bytes.len() > size_of::<(u32, u32)>()
 }
 
 /// Give a folder these rights, as far as this user may. Without them, it is private.
-pub(crate) fn set_top(folder: &Path, top: Option<&SmallFile>) {
+pub fn set_top(folder: &Path, top: Option<&SmallFile>) {
     let owned = top.map_or(Ok(()), |top| -> io::Result<()> {
         let mut acl = &top.bytes[..];
         let (uid, gid): (u32, u32) = borsh::BorshDeserialize::deserialize(&mut acl)?;

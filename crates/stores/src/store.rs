@@ -1,27 +1,27 @@
 //! Encrypts objects, and writes each of them once into a folder or an S3 bucket.
 
-use super::Slot;
-use super::cipher::{decrypt, encrypt, salvage};
-use super::credentials::Credentials;
-use super::folder::Folder;
-use super::format::{
+use crate::Slot;
+use crate::cipher::{decrypt, encrypt, salvage};
+use crate::credentials::Credentials;
+use crate::folder::Folder;
+use crate::format::{
     BASES, PACKS, PackName, SPARE, STEPS, Step, StoredObject, StoredPack, Writer, spare_name, step_name, step_number,
 };
-use super::recovery::Recovery;
-use super::s3::S3;
-use super::settings::{Address, Settings};
-use crate::error::{Error, Kind, Result};
-use crate::root::{Root, trial};
+use crate::recovery::Recovery;
+use crate::s3::S3;
+use crate::settings::{Address, Settings};
 use age::x25519::Identity;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::{Root, trial};
 
 /// No object is larger, in bytes.
 pub(super) const MAX_OBJECT: usize = 64 << 20;
 
 /// Says whether requests must end now.
-pub(crate) type Stop = Arc<dyn Fn() -> bool + Send + Sync>;
+pub type Stop = Arc<dyn Fn() -> bool + Send + Sync>;
 
 /// Where the encrypted objects are.
 pub(super) trait Backend: Send + Sync {
@@ -37,7 +37,7 @@ pub(super) trait Backend: Send + Sync {
 
 /// What a store has done with an object that it should delete.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Deleted {
+pub enum Deleted {
     Gone,
     /// It keeps the object as an old version.
     Hidden,
@@ -45,17 +45,17 @@ pub(crate) enum Deleted {
 
 /// What a listing says about an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Listed {
-    pub(crate) size: u64,
+pub struct Listed {
+    pub size: u64,
     /// Its storage class, if that must be restored before it can be read.
-    pub(crate) cold_class: Option<String>,
+    pub cold_class: Option<String>,
 }
 
 /// Objects by their names.
-pub(crate) type Listing = BTreeMap<String, Listed>;
+pub type Listing = BTreeMap<String, Listed>;
 
 /// The result of reading a pack.
-pub(crate) enum PackRead {
+pub enum PackRead {
     Intact(Vec<u8>),
     /// The store gives none of its bytes.
     Missing(Error),
@@ -64,14 +64,14 @@ pub(crate) enum PackRead {
 }
 
 /// What a test object has shown.
-pub(crate) struct Probed {
+pub struct Probed {
     /// Whether a second write of a name is refused.
-    pub(crate) is_conditional: bool,
-    pub(crate) deleted: Result<Deleted>,
+    pub is_conditional: bool,
+    pub deleted: Result<Deleted>,
 }
 
 /// The result of writing an object.
-pub(crate) enum Written {
+pub enum Written {
     /// The store has it now, or had it already.
     Stored(StoredObject),
     /// Its name has other bytes.
@@ -80,7 +80,7 @@ pub(crate) enum Written {
     Unreadable,
 }
 
-pub(crate) struct Store {
+pub struct Store {
     backend: Box<dyn Backend>,
     identity: Identity,
     /// Whether the backend itself refuses a name that is taken.
@@ -89,7 +89,7 @@ pub(crate) struct Store {
 }
 
 /// The error for an object that is missing or has changed.
-pub(crate) fn damaged(text: String) -> Error {
+pub fn damaged(text: String) -> Error {
     Error::new(Kind::Damaged, text).hint("wizefs offsite check sends it again if it can")
 }
 
@@ -104,7 +104,7 @@ fn either<T>(name: &str, read: impl Fn(&str) -> Result<T>) -> Result<T> {
 
 impl Store {
     /// Prepare requests to the store of a root. None is made yet.
-    pub(crate) fn of(root: &Root, slot: Slot, stop: Stop) -> Result<Store> {
+    pub fn of(root: &Root, slot: Slot, stop: Stop) -> Result<Store> {
         let settings = Settings::expect(root, slot)?;
         let key =
             matches!(settings.address()?, Address::S3(_)).then(|| Credentials::load(root, &settings)).transpose()?;
@@ -112,12 +112,7 @@ impl Store {
         Ok(Store { is_read_only: trial::is_trial(root.path()), ..store })
     }
 
-    pub(crate) fn new(
-        settings: &Settings,
-        key: Option<&Credentials>,
-        recovery: &Recovery,
-        stop: Stop,
-    ) -> Result<Store> {
+    pub fn new(settings: &Settings, key: Option<&Credentials>, recovery: &Recovery, stop: Stop) -> Result<Store> {
         let backend: Box<dyn Backend> = match settings.address()? {
             Address::Folder(path) => Box::new(Folder::new(path, stop)),
             Address::S3(url) => Box::new(S3::new(&url, settings, key.ok_or_else(Credentials::missing)?, stop)?),
@@ -131,7 +126,7 @@ impl Store {
     }
 
     /// Make the folder of a new store.
-    pub(crate) fn create(address: &Address) -> Result<()> {
+    pub fn create(address: &Address) -> Result<()> {
         if let Address::Folder(path) = address { Folder::create(path) } else { Ok(()) }
     }
 
@@ -140,8 +135,8 @@ impl Store {
     }
 
     /// Write, list, read and delete a test object, and work accordingly from now on.
-    pub(crate) fn probe(&mut self) -> Result<Probed> {
-        let random = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a name", &e))?;
+    pub fn probe(&mut self) -> Result<Probed> {
+        let random = wizefs_api::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a name", &e))?;
         let (name, bytes) = (format!("{PACKS}test-{random}"), encrypt(&self.identity, random.as_bytes())?);
         self.writable()?.put_new(&name, &bytes)?;
 
@@ -167,7 +162,7 @@ impl Store {
     }
 
     /// Write an object, unless its name is taken.
-    pub(crate) fn put(&self, name: &str, plain: Vec<u8>) -> Result<Written> {
+    pub fn put(&self, name: &str, plain: Vec<u8>) -> Result<Written> {
         let (hash, object) = (blake3::hash(&plain).into(), encrypt(&self.identity, &plain)?);
         drop(plain);
         if (self.is_conditional || !self.backend.has(name)?) && self.writable()?.put_new(name, &object)? {
@@ -197,18 +192,18 @@ impl Store {
     ///
     /// # Errors
     /// [`Kind::Damaged`] if it is missing or differs.
-    pub(crate) fn get_exact(&self, name: &str, hash: &[u8; 32]) -> Result<Vec<u8>> {
+    pub fn get_exact(&self, name: &str, hash: &[u8; 32]) -> Result<Vec<u8>> {
         let plain = Some(self.get(name)?).filter(|plain| blake3::hash(plain) == *hash);
         plain.ok_or_else(|| damaged(format!("{name} in the store is not what was written")))
     }
 
     /// As [`Store::get_exact`], from either copy of a step or a part.
-    pub(crate) fn get_either(&self, name: &str, hash: &[u8; 32]) -> Result<Vec<u8>> {
+    pub fn get_either(&self, name: &str, hash: &[u8; 32]) -> Result<Vec<u8>> {
         either(name, |name| self.get_exact(name, hash))
     }
 
     /// Read a pack. Damage counts only if a second download has it too.
-    pub(crate) fn read_pack(&self, pack: &PackName, stored: &StoredPack) -> Result<PackRead> {
+    pub fn read_pack(&self, pack: &PackName, stored: &StoredPack) -> Result<PackRead> {
         let name = pack.object();
         let damage = match self.get_exact(&name, &stored.object.hash) {
             Err(error) if error.kind == Kind::Damaged => error,
@@ -234,12 +229,12 @@ impl Store {
     ///
     /// # Errors
     /// [`Kind::Damaged`] if both are missing or have another number.
-    pub(crate) fn step(&self, number: u64) -> Result<(Step, [u8; 32])> {
+    pub fn step(&self, number: u64) -> Result<(Step, [u8; 32])> {
         either(&step_name(number), |name| self.step_in(name))
     }
 
     /// As [`Store::step`], for the copy with this name.
-    pub(crate) fn step_in(&self, name: &str) -> Result<(Step, [u8; 32])> {
+    pub fn step_in(&self, name: &str) -> Result<(Step, [u8; 32])> {
         let plain = self.get(name)?;
         let step = match Step::from_bytes(&plain) {
             Err(error) if error.kind == Kind::Damaged => None,
@@ -252,14 +247,14 @@ impl Store {
     }
 
     /// The numbers of all steps.
-    pub(crate) fn steps(&self) -> Result<BTreeSet<u64>> {
+    pub fn steps(&self) -> Result<BTreeSet<u64>> {
         let mut listing = self.backend.list(STEPS)?;
         listing.extend(self.backend.list(&spare_name(STEPS))?);
         Ok(listing.keys().filter_map(|name| step_number(name)).collect())
     }
 
     /// The last of these steps that can be read.
-    pub(crate) fn last_readable(&self, numbers: impl DoubleEndedIterator<Item = u64>) -> Result<Option<Step>> {
+    pub fn last_readable(&self, numbers: impl DoubleEndedIterator<Item = u64>) -> Result<Option<Step>> {
         for number in numbers.rev() {
             match self.step(number) {
                 Err(error) if error.kind == Kind::Damaged => {}
@@ -270,25 +265,25 @@ impl Store {
     }
 
     /// Who has written the last step that can be read.
-    pub(crate) fn last_writer(&self) -> Result<Option<Writer>> {
+    pub fn last_writer(&self) -> Result<Option<Writer>> {
         Ok(self.last_readable(self.steps()?.into_iter())?.map(|step| step.writer))
     }
 
-    pub(crate) fn has(&self, name: &str) -> Result<bool> {
+    pub fn has(&self, name: &str) -> Result<bool> {
         self.backend.has(name)
     }
 
     /// All objects that wizefs may have written.
-    pub(crate) fn list(&self) -> Result<Listing> {
+    pub fn list(&self) -> Result<Listing> {
         let mut listing = Listing::new();
         for folder in [PACKS, BASES, STEPS, SPARE] {
             listing.extend(self.backend.list(folder)?);
         }
-        listing.retain(|name, _| super::format::is_own_name(name));
+        listing.retain(|name, _| crate::format::is_own_name(name));
         Ok(listing)
     }
 
-    pub(crate) fn delete(&self, name: &str) -> Result<Deleted> {
+    pub fn delete(&self, name: &str) -> Result<Deleted> {
         self.writable()?.delete(name)
     }
 }

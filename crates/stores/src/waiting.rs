@@ -1,18 +1,18 @@
 //! Objects that no step needs, and that wait for their deletion. The store has these rows too, so a rescue knows them.
 
-use super::format::{PackName, StoredPack};
-use super::{Slot, Table};
-use crate::clock::DAY;
+use crate::format::{PackName, StoredPack};
+use crate::{Slot, Table};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use wizefs_api::clock::DAY;
 use wizefs_ledger::{BucketId, Ledger, LedgerError, Row};
 
 /// How long an object stays that this machine cannot upload again.
-pub(crate) const DAYS: u32 = 30;
+pub const DAYS: u32 = 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) enum Reason {
+pub enum Reason {
     /// This machine has dropped the copy of its bucket, or has lost the versions.
     Removed,
     /// Some of its records could not be read, and may be readable later.
@@ -34,34 +34,34 @@ pub(crate) enum Reason {
 }
 
 impl Reason {
-    pub(crate) fn may_be_only_copy(self) -> bool {
+    pub fn may_be_only_copy(self) -> bool {
         matches!(self, Reason::Removed | Reason::Damaged | Reason::Unknown | Reason::Missing)
     }
 
     /// Whether each check tries to get it back.
-    pub(crate) fn is_lost(self) -> bool {
+    pub fn is_lost(self) -> bool {
         matches!(self, Reason::Damaged | Reason::Missing)
     }
 
-    pub(crate) fn is_due(self) -> bool {
+    pub fn is_due(self) -> bool {
         matches!(self, Reason::Replaced | Reason::Erased | Reason::Pruned | Reason::Expired)
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Waiting {
-    pub(crate) reason: Reason,
-    pub(crate) since_us: u64,
+pub struct Waiting {
+    pub reason: Reason,
+    pub since_us: u64,
     /// It is 0 if a full store has deleted the pack, and no step says so yet.
-    pub(crate) size: u64,
+    pub size: u64,
     /// Whether a person has erased something in its bucket while it was lost. Only backups of 0.2.0 have this set.
-    pub(crate) has_missed_erasure: bool,
+    pub has_missed_erasure: bool,
     /// What it was, if that is known.
-    pub(crate) pack: Option<(PackName, StoredPack)>,
+    pub pack: Option<(PackName, StoredPack)>,
 }
 
 impl Waiting {
-    pub(crate) fn of_pack(reason: Reason, since_us: u64, pack: &PackName, stored: &StoredPack) -> Waiting {
+    pub fn of_pack(reason: Reason, since_us: u64, pack: &PackName, stored: &StoredPack) -> Waiting {
         Waiting {
             reason,
             since_us,
@@ -71,19 +71,19 @@ impl Waiting {
         }
     }
 
-    pub(crate) fn unknown(since_us: u64, size: u64) -> Waiting {
+    pub fn unknown(since_us: u64, size: u64) -> Waiting {
         Waiting { reason: Reason::Unknown, since_us, size, has_missed_erasure: false, pack: None }
     }
 
-    pub(crate) fn is_deleted(&self) -> bool {
+    pub fn is_deleted(&self) -> bool {
         self.size == 0 && self.pack.is_some()
     }
 
-    pub(crate) fn bucket(&self) -> Option<BucketId> {
+    pub fn bucket(&self) -> Option<BucketId> {
         self.pack.as_ref().map(|(pack, _)| pack.bucket)
     }
 
-    pub(crate) fn until_us(&self) -> u64 {
+    pub fn until_us(&self) -> u64 {
         let delay = match self.reason {
             Reason::Missing => return u64::MAX,
             Reason::Merged => DAY,
@@ -94,12 +94,12 @@ impl Waiting {
     }
 
     /// The row that begins or ends the wait of an object.
-    pub(crate) fn row(slot: Slot, name: &str, waiting: Option<&Waiting>) -> Row {
+    pub fn row(slot: Slot, name: &str, waiting: Option<&Waiting>) -> Row {
         (slot.key(Table::Waiting, name.as_bytes()), waiting.and_then(|waiting| borsh::to_vec(waiting).ok()))
     }
 
     /// The name of the object and its state, if this is such a row of a step. Otherwise the next check finds the object unknown.
-    pub(crate) fn decode(key: &[u8], value: &[u8]) -> Option<(String, Waiting)> {
+    pub fn decode(key: &[u8], value: &[u8]) -> Option<(String, Waiting)> {
         Waiting::named(key.strip_prefix(&Slot::FIRST.key(Table::Waiting, &[])[..])?, value)
     }
 
@@ -108,7 +108,7 @@ impl Waiting {
     }
 
     /// By the names of their objects.
-    pub(crate) fn all(ledger: &Ledger, slot: Slot) -> Result<BTreeMap<String, Waiting>, LedgerError> {
+    pub fn all(ledger: &Ledger, slot: Slot) -> Result<BTreeMap<String, Waiting>, LedgerError> {
         let rows = slot.scan(ledger, Table::Waiting, &[])?;
         Ok(rows.iter().filter_map(|(name, value)| Waiting::named(name, value)).collect())
     }

@@ -3,9 +3,9 @@
 #![cfg(test)]
 #![allow(clippy::unwrap_used, reason = "a test that panics has failed, which is what it is for")]
 
-mod layers;
 mod manual;
 mod module_order;
+mod owners;
 mod release;
 mod sources;
 mod structure;

@@ -3,13 +3,24 @@
 use crate::sources::{Source, expect_none, sources};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Where the modules of a package are; `zip/` has two rooms of them.
-const PACKAGES: [&str; 5] = ["fs/src/", "ledger/src/", "src/", "zip/src/archive/", "zip/src/reader/"];
+/// Where the modules of a package are; `zip` has two rooms of them. The packages that are not listed have one subject each.
+const PACKAGES: [&str; 12] = [
+    "fs/src/",
+    "ledger/src/",
+    "src/",
+    "crates/admin/src/",
+    "crates/audit/src/",
+    "crates/datadir/src/",
+    "crates/evidence/src/",
+    "crates/replication/src/",
+    "crates/server/src/",
+    "crates/storage/src/",
+    "crates/zip/src/archive/",
+    "crates/zip/src/reader/",
+];
 
 /// The allowed dependencies in the other direction, with their reasons.
-const BACK: [(&str, &str, &str, &str); 5] = [
-    ("src/", "node", "features", "the node creates their states and hands them out; layers.rs allows no more"),
-    ("src/", "node", "migrations", "the node starts them, and the steps for a bucket use its parts"),
+const BACK: [(&str, &str, &str, &str); 3] = [
     ("src/", "cli", "cmd", "clap wants all commands in one type, and commands take the global flags"),
     ("ledger/src/", "address", "wallet", "an address is the hash of a public key, and a wallet has an address"),
     ("ledger/src/", "chain", "fsck", "a chain that is opened reads what the last check found"),
@@ -19,7 +30,7 @@ const BACK: [(&str, &str, &str, &str); 5] = [
 type Names = BTreeMap<String, BTreeMap<String, String>>;
 
 /// The code of a file without comments and literals.
-pub(crate) fn code(text: &str) -> String {
+fn code(text: &str) -> String {
     let (mut code, mut rest) = (String::new(), text);
     while let Some(at) = rest.find(['/', '"', '\'']) {
         code.push_str(&rest[..at]);
@@ -47,7 +58,7 @@ fn end_of_literal(literal: &str, quote: char) -> Option<usize> {
 }
 
 /// The names that follow in a path: one, or the first of each path in braces.
-pub(crate) fn heads(path: &str) -> Vec<String> {
+fn heads(path: &str) -> Vec<String> {
     let word = |text: &str| text.trim_start().chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
     let Some(list) = path.strip_prefix('{') else { return vec![word(path)] };
     let (mut depth, mut heads) = (0, vec![word(list)]);
@@ -125,7 +136,7 @@ fn modules_point_one_way() {
     let mut found = BTreeSet::new();
     for package in PACKAGES {
         let mut names = names(package, &sources);
-        assert!(names.len() > 10, "{package} has {} modules", names.len());
+        assert!(names.len() > 2, "{package} has {} modules", names.len());
         let back = BACK.iter().filter(|(of, ..)| *of == package);
         for (_, from, to, _) in back.clone() {
             assert!(way(&names, to, from).is_some(), "{package}: {to} does not need {from} any more");

@@ -18,6 +18,15 @@ impl Source {
         if self.is_test { "" } else { self.text.split("#[cfg(test)]\nmod tests {").next().unwrap() }
     }
 
+    /// Its path without `crates/` and `src/`, if it belongs to the node or the command line: `storage/files.rs`, `cmd/put.rs`.
+    pub(crate) fn path_in_program(&self) -> Option<String> {
+        let Some(path) = self.path.strip_prefix("crates/") else {
+            return self.path.strip_prefix("src/").map(str::to_owned);
+        };
+        let (package, file) = path.split_once("/src/")?;
+        (!["cluster", "tidy", "zip"].contains(&package)).then(|| format!("{package}/{file}"))
+    }
+
     /// The files of modules that are declared only for tests.
     fn test_modules(&self) -> Vec<PathBuf> {
         let path = Path::new(&self.path);
@@ -32,23 +41,24 @@ impl Source {
 }
 
 pub(crate) fn top() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
 }
 
 /// Every Rust file except structure.rs, which contains what it forbids, and the one generated from proto/wizefs.proto.
 pub(crate) fn sources() -> Vec<Source> {
     let mut found = Vec::new();
-    for room in ["src", "desktop/src", "cluster", "fs", "zip", "ledger", "tests", "tidy", "examples", "benches"] {
+    for room in ["src", "desktop/src", "crates", "fs", "ledger", "tests", "examples", "benches"] {
         walk(&top().join(room), &mut found);
     }
     found.retain(|path| path.extension().is_some_and(|extension| extension == "rs"));
-    found.retain(|path| !path.ends_with("tidy/src/structure.rs") && !path.ends_with("grpc/generated.rs"));
+    found.retain(|path| !path.ends_with("crates/tidy/src/structure.rs") && !path.ends_with("grpc/generated.rs"));
     assert!(found.len() > 100, "only {} files found", found.len());
     let read = |path: PathBuf| {
         let text = fs::read_to_string(&path).unwrap();
         let path = path.strip_prefix(top()).unwrap().to_str().unwrap().to_owned();
-        let is_test =
-            format!("/{path}").contains("/tests/") || path.starts_with("tidy/") || path.starts_with("src/fuzzing");
+        let is_test = format!("/{path}").contains("/tests/")
+            || path.starts_with("crates/tidy/")
+            || path.starts_with("src/fuzzing");
         Source { is_test, path, text }
     };
     let mut sources: Vec<Source> = found.into_iter().map(read).collect();

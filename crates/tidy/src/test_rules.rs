@@ -27,7 +27,7 @@ fn tests(text: &str) -> Vec<Test<'_>> {
 
 /// All sources except these checks, which contain what they forbid.
 fn tested_sources() -> Vec<Source> {
-    sources().into_iter().filter(|source| !source.path.starts_with("tidy/")).collect()
+    sources().into_iter().filter(|source| !source.path.starts_with("crates/tidy/")).collect()
 }
 
 fn is_long(name: &str) -> bool {

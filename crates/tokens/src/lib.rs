@@ -2,45 +2,74 @@
 
 mod list;
 mod people;
-mod routes;
 
-pub(super) use routes::{public, routes};
-
-use crate::api::{self, TokenAction, TokenRequest};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
+use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, TokenAction, TokenRequest};
+use wizefs_datadir::root::Root;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{Draft, Hash, Mint, Statement, TokenId, TokenOp, TxId};
+use wizefs_ledger::{Draft, Hash, Ledger, Mint, Statement, TokenId, TokenOp, TxId};
+use wizefs_mail::Mail;
+use wizefs_replication::agreement::Agreement;
+use wizefs_replication::peers::Peers;
+use wizefs_storage::buckets::OpenBuckets;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::files::Files;
+use wizefs_storage::folders::Folders;
+use wizefs_storage::log::Log;
+use wizefs_storage::members::Members;
+use wizefs_storage::services::Storage;
+use wizefs_storage::wallets::Wallets;
 
-/// The tokens on the chain of a node.
-pub(crate) struct Tokens<'a> {
-    node: &'a Node,
+/// Mints, gives, lends, burns and shows ownership tokens.
+pub struct Tokens {
+    root: Root,
+    ledger: Arc<Ledger>,
+    members: Arc<Members>,
+    agreement: Arc<Agreement>,
+    chain: Arc<Chain>,
+    buckets: Arc<OpenBuckets>,
+    files: Arc<Files>,
+    log: Arc<Log>,
+    wallets: Arc<Wallets>,
+    mail: Arc<Mail>,
 }
 
-impl<'a> Tokens<'a> {
-    pub(crate) fn of(node: &'a Node) -> Tokens<'a> {
-        Tokens { node }
+impl Tokens {
+    pub fn new(storage: &Storage, peers: &Peers, folders: &Folders, mail: &Arc<Mail>) -> Arc<Tokens> {
+        Arc::new(Tokens {
+            root: storage.root.clone(),
+            ledger: Arc::clone(&storage.ledger),
+            members: Arc::clone(&storage.members),
+            agreement: Arc::clone(&peers.agreement),
+            chain: Arc::clone(&storage.chain),
+            buckets: Arc::clone(&storage.buckets),
+            files: Arc::clone(&folders.files),
+            log: Arc::clone(&folders.log),
+            wallets: Arc::clone(&folders.wallets),
+            mail: Arc::clone(mail),
+        })
     }
 
     /// Give the content of a file a token, which this node's wallet owns.
     ///
     /// # Errors
-    /// [`Kind::Refused`] if the content has a token, or is encrypted and the request does not open it; as [`Node::recorded`].
-    pub(crate) fn mint(&self, request: &api::MintRequest) -> Result<api::TokenChanged> {
+    /// [`Kind::Refused`] if the content has a token, or is encrypted and the request does not open it; as [`Files::recorded`].
+    pub fn mint(&self, request: &api::MintRequest) -> Result<api::TokenChanged> {
         let (name, path) = (&request.bucket, bucket_path(&request.path.bytes())?);
-        Cluster::of(self.node).ready_to_decide()?;
-        let known = self.node.ledger().bucket_named(name.as_str())?;
-        if let Some(home) = known.and_then(|known| Cluster::of(self.node).other_node(&known.record.owner)) {
+        self.agreement.ready_to_decide()?;
+        let known = self.ledger.bucket_named(name.as_str())?;
+        if let Some(home) = known.and_then(|known| self.members.other_node(&known.record.owner)) {
             let error = Error::new(Kind::Refused, format!("the home of {name} is {home}"));
             return Err(error.hint("mint the token there, and give it to this machine"));
         }
-        let bucket = self.node.bucket(name)?;
-        self.node.recorded(name, &path)?;
+        let bucket = self.buckets.bucket(name)?;
+        self.files.recorded(name, &path)?;
         let file_name = request.path.text().rsplit('/').next().filter(|_| bucket.keys().is_none());
         let title = request.title.as_deref().or(file_name).unwrap_or_default().to_owned();
         let mint = Mint { bucket: bucket.id, path: bucket.tree_path(&path)?, title, seats: request.seats.unwrap_or(1) };
@@ -57,12 +86,12 @@ impl<'a> Tokens<'a> {
                 );
             }
         };
-        self.token_changed(&self.node.state_on_ledger(Statement::Token(op))?)
+        self.token_changed(&self.chain.state_on_ledger(Statement::Token(op))?)
     }
 
     /// SHA-256 of the content of an encrypted file, and BLAKE3 of the stored file.
     fn opened_hashes(&self, name: &BucketName, path: &BucketPath) -> Result<(TokenId, [u8; 32])> {
-        let (recorded, content) = self.node.get(name, path)?;
+        let (recorded, content) = self.files.get(name, path)?;
         let (mut pieces, mut sha256) = (content.all(), Sha256::new());
         while let Some(piece) = pieces.next_piece()? {
             sha256.update(&*piece);
@@ -74,13 +103,8 @@ impl<'a> Tokens<'a> {
     ///
     /// # Errors
     /// [`Kind::NotFound`] for the token or the receiver; [`Kind::Passphrase`]; [`Kind::Refused`] if the rules do not allow it.
-    pub(crate) fn change_token(
-        &self,
-        id: &TokenId,
-        action: TokenAction,
-        request: &TokenRequest,
-    ) -> Result<api::TokenChanged> {
-        Cluster::of(self.node).ready_to_decide()?;
+    pub fn change_token(&self, id: &TokenId, action: TokenAction, request: &TokenRequest) -> Result<api::TokenChanged> {
+        self.agreement.ready_to_decide()?;
         let token = self.token_now(id, Some(&self.people()?))?;
         let Some(name) = token.wallet else {
             let owner = token.owner_name.unwrap_or(token.owner);
@@ -89,26 +113,27 @@ impl<'a> Tokens<'a> {
                 format!("the token belongs to {owner}, whose present key is not here"),
             ));
         };
-        let (kept, statement) = (self.node.kept_wallet(&name)?, Statement::Token(self.token_op(id, action, request)?));
-        if kept.address == self.node.ledger().own().address() {
-            return self.token_changed(&self.node.state_on_ledger(statement)?);
+        let (kept, statement) =
+            (self.wallets.kept_wallet(&name)?, Statement::Token(self.token_op(id, action, request)?));
+        if kept.address == self.ledger.own().address() {
+            return self.token_changed(&self.chain.state_on_ledger(statement)?);
         }
-        let (wallet, _) = crate::node::wallets::unlock(&kept, &request.pass)?;
+        let (wallet, _) = wizefs_storage::wallets::unlock(&kept, &request.pass)?;
         let draft = Draft { time_us: api::now_us(), statement };
-        self.token_changed(&self.node.ledger().submit(&wallet, vec![draft], &[])?[0])
+        self.token_changed(&self.ledger.submit(&wallet, vec![draft], &[])?[0])
     }
 
-    /// Prepare a change for an owner who signs elsewhere. [`Node::sign_transfer`] takes the signature.
+    /// Prepare a change for an owner who signs elsewhere. [`Wallets::sign_transfer`] takes the signature.
     ///
     /// # Errors
     /// As [`Self::change_token`].
-    pub(crate) fn prepare_token(&self, id: &TokenId, wanted: &api::PrepareToken) -> Result<api::PreparedToken> {
-        Cluster::of(self.node).ready_to_decide()?;
-        let key = self.node.ledger().present_key(&self.token_row(id)?.owner)?;
+    pub fn prepare_token(&self, id: &TokenId, wanted: &api::PrepareToken) -> Result<api::PreparedToken> {
+        self.agreement.ready_to_decide()?;
+        let key = self.ledger.present_key(&self.token_row(id)?.owner)?;
         let op = self.token_op(id, wanted.op, &wanted.request)?;
-        let transaction = self.node.ledger().draft_token(&key, op)?;
+        let transaction = self.ledger.draft_token(&key, op)?;
         let bytes = STANDARD.encode(transaction.to_bytes());
-        Ok(api::PreparedToken { v: api::V, hash: self.node.keep_prepared(transaction).to_string(), bytes })
+        Ok(api::PreparedToken { v: api::V, hash: self.wallets.keep_prepared(transaction).to_string(), bytes })
     }
 
     fn token_op(&self, id: &TokenId, action: TokenAction, request: &TokenRequest) -> Result<TokenOp> {
@@ -128,10 +153,10 @@ impl<'a> Tokens<'a> {
 
     /// Seal a change, and check that no other machine was faster.
     fn token_changed(&self, txid: &TxId) -> Result<api::TokenChanged> {
-        self.node.seal_or_keep()?;
+        self.chain.seal_or_keep()?;
         // Read first, because the effect of a pending transaction may still change.
-        let sent = self.node.sent(txid)?;
-        let Some(id) = self.node.ledger().token_changed_by(txid)? else {
+        let sent = self.wallets.sent(txid)?;
+        let Some(id) = self.ledger.token_changed_by(txid)? else {
             let error = Error::new(Kind::Refused, "nothing was changed, because another machine was faster");
             return Err(error.hint("wizefs token list shows who owns the token now"));
         };

@@ -1,15 +1,15 @@
 //! Shows tokens: one, all, the history of one, and the proof of who owns it.
 
-use super::Tokens;
-use super::people::Person;
-use crate::api::{self, TxStatus};
-use crate::error::{Error, Kind, Result};
-use crate::node::access::Caller;
-use crate::node::chain::history::Names;
-use crate::node::cluster::Cluster;
+use crate::Tokens;
+use crate::people::Person;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, TxStatus};
 use wizefs_ledger::{AddressHash, Token, TokenId};
+use wizefs_storage::access::Caller;
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::log::Names;
 
 /// The most tokens or events in one reply.
 const PAGE: usize = 1_000;
@@ -18,13 +18,13 @@ fn no_token(id: &TokenId) -> Error {
     Error::new(Kind::NotFound, format!("there is no token for the content with the SHA-256 {id}"))
 }
 
-impl Tokens<'_> {
+impl Tokens {
     /// The token of a content.
     ///
     /// # Errors
     /// [`Kind::NotFound`] if it has none.
-    pub(crate) fn token(&self, id: &TokenId) -> Result<api::Token> {
-        Cluster::of(self.node).try_for_newest();
+    pub fn token(&self, id: &TokenId) -> Result<api::Token> {
+        self.agreement.try_for_newest();
         self.token_now(id, Some(&self.people()?))
     }
 
@@ -32,7 +32,7 @@ impl Tokens<'_> {
     ///
     /// # Errors
     /// As there.
-    pub(crate) fn public_token(&self, id: &TokenId) -> Result<api::Token> {
+    pub fn public_token(&self, id: &TokenId) -> Result<api::Token> {
         self.token_now(id, None)
     }
 
@@ -40,22 +40,17 @@ impl Tokens<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`] for an unknown name; the ledger cannot be read.
-    pub(crate) fn tokens(
-        &self,
-        owner: Option<&str>,
-        mut after: Option<TokenId>,
-        n: Option<usize>,
-    ) -> Result<api::Tokens> {
-        Cluster::of(self.node).try_for_newest();
+    pub fn tokens(&self, owner: Option<&str>, mut after: Option<TokenId>, n: Option<usize>) -> Result<api::Tokens> {
+        self.agreement.try_for_newest();
         let owner = owner.map(|owner| self.whom(owner)).transpose()?.map(|(address, _)| address);
         let (people, n, mut tokens) = (self.people()?, n.unwrap_or(PAGE).clamp(1, PAGE), Vec::new());
         loop {
-            let page = self.node.ledger().tokens(after.as_ref(), PAGE)?;
+            let page = self.ledger.tokens(after.as_ref(), PAGE)?;
             if page.is_empty() {
                 return Ok(api::Tokens { v: api::V, tokens, next: None });
             }
             for (id, token) in page {
-                if owner.is_none() || owner == Some(self.node.address_of(&token.owner.address())?) {
+                if owner.is_none() || owner == Some(self.chain.address_of(&token.owner.address())?) {
                     if tokens.len() == n {
                         return Ok(api::Tokens { v: api::V, tokens, next: after.map(|id| id.to_string()) });
                     }
@@ -70,30 +65,30 @@ impl Tokens<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`] if it never had one.
-    pub(crate) fn token_events(&self, id: &TokenId) -> Result<api::TokenEvents> {
-        let history = self.node.ledger().token_history(id, PAGE)?;
+    pub fn token_events(&self, id: &TokenId) -> Result<api::TokenEvents> {
+        let history = self.ledger.token_history(id, PAGE)?;
         if history.is_empty() {
             return Err(no_token(id));
         }
-        let events = history.iter().filter_map(|logged| self.node.token_event(id, logged).transpose());
+        let events = history.iter().filter_map(|logged| self.log.token_event(id, logged).transpose());
         Ok(api::TokenEvents { v: api::V, events: events.collect::<Result<_>>()? })
     }
 
     /// The text of the proof of who owns a content.
     ///
     /// # Errors
-    /// [`Kind::NotFound`] if it has no token; as [`Node::seal`].
-    pub(crate) fn prove_token(&self, id: &TokenId) -> Result<String> {
-        self.node.seal()?;
-        Cluster::of(self.node).try_for_newest();
+    /// [`Kind::NotFound`] if it has no token; as `Chain::seal`.
+    pub fn prove_token(&self, id: &TokenId) -> Result<String> {
+        self.chain.seal()?;
+        self.agreement.try_for_newest();
         self.token_row(id)?;
-        let mut proof = self.node.with_next_block(|wait| self.node.ledger().prove_token(id, wait))?;
-        proof.coinbase.checkpoint = Cluster::of(self.node).cosigned(&proof.coinbase.checkpoint);
+        let mut proof = self.log.with_next_block(|wait| self.ledger.prove_token(id, wait))?;
+        proof.coinbase.checkpoint = self.agreement.cosigned(&proof.coinbase.checkpoint);
         Ok(proof.to_text())
     }
 
     pub(super) fn token_row(&self, id: &TokenId) -> Result<Token> {
-        self.node.ledger().token(id)?.ok_or_else(|| no_token(id))
+        self.ledger.token(id)?.ok_or_else(|| no_token(id))
     }
 
     pub(super) fn token_now(&self, id: &TokenId, people: Option<&[Person]>) -> Result<api::Token> {
@@ -104,15 +99,15 @@ impl Tokens<'_> {
     fn describe_token(&self, id: &TokenId, token: Token, people: Option<&[Person]>) -> Result<api::Token> {
         let person = |address: &AddressHash| people?.iter().find(|person| person.address == *address);
         let name = |address: &AddressHash| person(address).map(|person| person.name.clone());
-        let owner = self.node.address_of(&token.owner.address())?;
+        let owner = self.chain.address_of(&token.owner.address())?;
         let mint = self
-            .node
+            .chain
             .logged(&token.mint)?
-            .map(|logged| Names::new(Caller::node()).line(self.node, &logged))
+            .map(|logged| Names::new(Caller::node()).line(&self.log, &logged))
             .transpose()?;
         let place = mint.as_ref().filter(|_| people.is_some());
-        let last = self.node.ledger().token_history(id, 1)?;
-        let log = wizefs_ledger::checkpoint::origin(&self.node.ledger().chain_id());
+        let last = self.ledger.token_history(id, 1)?;
+        let log = wizefs_ledger::checkpoint::origin(&self.ledger.chain_id());
         let attributes = [("sha256", id.to_string()), ("size", token.size.to_string()), ("log", log.clone())];
         Ok(api::Token {
             v: api::V,
@@ -127,7 +122,7 @@ impl Tokens<'_> {
             minted: mint.as_ref().map(|line| line.time.clone()),
             status: if last.iter().all(|logged| logged.block.is_some()) { TxStatus::Final } else { TxStatus::Pending },
             owner: owner.to_string(),
-            owner_key: self.node.ledger().present_key(&token.owner)?.to_string(),
+            owner_key: self.ledger.present_key(&token.owner)?.to_string(),
             owner_name: name(&owner),
             wallet: person(&owner).filter(|person| person.is_here).map(|person| person.name.clone()),
             seats: token.seats,

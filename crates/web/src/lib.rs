@@ -5,11 +5,9 @@
 mod provider;
 mod trust;
 
-pub(crate) use provider::tls_provider;
+pub use provider::tls_provider;
+pub use trust::Certificates;
 
-pub(crate) use trust::Certificates;
-
-use crate::error::{Error, Kind, Result, plain};
 use hyper::Uri;
 use hyper_util::client::proxy::matcher::Matcher;
 use jiff::Timestamp;
@@ -21,14 +19,15 @@ use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio_rustls::rustls::ClientConfig;
 use url::Url;
+use wizefs_api::error::{Error, Kind, Result, plain};
 
 /// How a request of wizefs begins to name its program.
-pub(crate) const AGENT: &str = "wizefs/";
+pub const AGENT: &str = "wizefs/";
 /// The first pause for a busy server that names none.
 const MIN_PAUSE: Duration = Duration::from_millis(250);
 
 /// The client for one server, with a runtime for callers that block.
-pub(crate) struct WebClient {
+pub struct WebClient {
     client: Client,
     is_proxied: bool,
     /// `None` only while the client is dropped.
@@ -46,13 +45,13 @@ impl Drop for WebClient {
 
 impl WebClient {
     /// Prepare requests to a server, through the proxy that the environment names. A server that leads to HTTPS can be followed.
-    pub(crate) fn proxied(server: &Url, connect_timeout: Duration) -> Result<WebClient> {
-        crate::root::trial::expect_not_isolated()?;
+    pub fn proxied(server: &Url, connect_timeout: Duration) -> Result<WebClient> {
+        wizefs_datadir::root::trial::expect_not_isolated()?;
         WebClient::with_tls(server, connect_timeout, trust::tls(server, true, &Certificates::default())?)
     }
 
     /// The client for the offsite store, which is the only server that a trial root may reach.
-    pub(crate) fn for_store(server: &Url, connect_timeout: Duration, trusted: &Certificates) -> Result<WebClient> {
+    pub fn for_store(server: &Url, connect_timeout: Duration, trusted: &Certificates) -> Result<WebClient> {
         let has_proxy = proxy_for(server).is_some() && !is_loopback(server);
         WebClient::with_tls(server, connect_timeout, trust::tls(server, has_proxy, trusted)?)
     }
@@ -94,17 +93,17 @@ impl WebClient {
     }
 
     /// A request that is sent only once. It closes its connection, so that the next one cannot meet a broken connection.
-    pub(crate) fn request(&self, method: Method, url: Url) -> RequestBuilder {
+    pub fn request(&self, method: Method, url: Url) -> RequestBuilder {
         self.client.request(method, url).header(reqwest::header::CONNECTION, "close")
     }
 
     /// A request over a connection that stays open. The caller repeats it if that connection was broken.
-    pub(crate) fn repeatable(&self, method: Method, url: Url) -> RequestBuilder {
+    pub fn repeatable(&self, method: Method, url: Url) -> RequestBuilder {
         self.client.request(method, url)
     }
 
     /// Send a GET over a connection that stays open. If the connection breaks before the reply, the request is sent once more.
-    pub(crate) async fn get(&self, url: &Url) -> reqwest::Result<Response> {
+    pub async fn get(&self, url: &Url) -> reqwest::Result<Response> {
         match self.client.get(url.clone()).send().await {
             Err(error) if !error.is_connect() => self.client.get(url.clone()).send().await,
             reply => reply,
@@ -112,20 +111,20 @@ impl WebClient {
     }
 
     /// As [`unreachable`], with the proxy that may be the cause.
-    pub(crate) fn unreachable(&self, server: &Url, error: &reqwest::Error) -> Error {
+    pub fn unreachable(&self, server: &Url, error: &reqwest::Error) -> Error {
         let Some(proxy) = proxy_for(server).filter(|_| self.is_proxied) else { return unreachable(server, error) };
         let text = format!("cannot reach {} through the proxy {proxy}: {}", server.authority(), cause(error));
         Error::new(Kind::Unreachable, text).hint("check https_proxy, http_proxy, all_proxy and no_proxy")
     }
 
     /// Wait for requests and replies. They make progress only during this call.
-    pub(crate) fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
+    pub fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
         self.runtime.as_ref().expect("invariant: the client is not dropped").block_on(work)
     }
 }
 
 /// Parse an address that begins with `http://` or `https://`, and has no user or password.
-pub(crate) fn web_url(text: &str) -> Option<Url> {
+pub fn web_url(text: &str) -> Option<Url> {
     // A browser would also find a host in `http:a` and `http:///a`.
     let has_host = text.split_once(':')?.1.strip_prefix("//").is_some_and(|rest| !rest.starts_with(['/', '\\']));
     Url::parse(text)
@@ -143,13 +142,13 @@ fn is_onion(server: &Url) -> bool {
 }
 
 /// Where a redirect leads.
-pub(crate) fn location(reply: &Response) -> Option<Url> {
+pub fn location(reply: &Response) -> Option<Url> {
     let to = reply.headers().get(LOCATION).filter(|to| !to.is_empty())?;
     reply.url().join(&String::from_utf8_lossy(to.as_bytes())).ok()
 }
 
 /// Whether a redirect only leads from HTTP to HTTPS on the same host. For an onion name, that might be another proxy.
-pub(crate) fn is_upgrade(from: &Url, to: &Url) -> bool {
+pub fn is_upgrade(from: &Url, to: &Url) -> bool {
     (from.scheme(), to.scheme()) == ("http", "https")
         && from.host() == to.host()
         && !to.authority().contains('@')
@@ -157,7 +156,7 @@ pub(crate) fn is_upgrade(from: &Url, to: &Url) -> bool {
 }
 
 /// How long to wait before the next try, if the server is only busy. It may say so itself (RFC 9110, 10.2.3).
-pub(crate) fn pause_after(reply: &Response, tries: u32) -> Option<Duration> {
+pub fn pause_after(reply: &Response, tries: u32) -> Option<Duration> {
     let is_busy = matches!(reply.status(), StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
     let said = reply.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
     is_busy.then(|| said.and_then(retry_after).unwrap_or(MIN_PAUSE * (1 << tries.min(6))).max(MIN_PAUSE))
@@ -170,13 +169,13 @@ fn retry_after(text: &str) -> Option<Duration> {
 }
 
 /// The failure to connect to a server.
-pub(crate) fn unreachable(server: &Url, error: &reqwest::Error) -> Error {
+fn unreachable(server: &Url, error: &reqwest::Error) -> Error {
     let text = format!("cannot reach {}: {}", server.authority(), cause(error));
     Error::new(Kind::Unreachable, text).hint("check the address and the network")
 }
 
 /// Why a request has failed. The error itself only says that it has, and quotes the whole address.
-pub(crate) fn cause(mut error: &(dyn std::error::Error + 'static)) -> String {
+pub fn cause(mut error: &(dyn std::error::Error + 'static)) -> String {
     while let Some(source) = error.source() {
         error = source;
     }
@@ -184,7 +183,7 @@ pub(crate) fn cause(mut error: &(dyn std::error::Error + 'static)) -> String {
 }
 
 /// Refuse plain HTTP to another machine, for requests that carry a secret or that anybody on the way could use again.
-pub(crate) fn check_encrypted(url: &Url) -> Result<()> {
+pub fn check_encrypted(url: &Url) -> Result<()> {
     if url.scheme() == "http" && !is_loopback(url) {
         let error = Error::new(Kind::Usage, format!("{url} is reached without encryption"));
         return Err(error.hint("use https, or allow that with --insecure"));
@@ -193,7 +192,7 @@ pub(crate) fn check_encrypted(url: &Url) -> Result<()> {
 }
 
 /// Whether requests to this address stay on this machine.
-pub(crate) fn is_loopback(url: &Url) -> bool {
+fn is_loopback(url: &Url) -> bool {
     match url.host() {
         Some(url::Host::Domain(host)) => is_this_machine(host),
         Some(url::Host::Ipv4(address)) => address.is_loopback(),

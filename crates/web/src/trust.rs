@@ -1,7 +1,5 @@
 //! Which servers TLS accepts: those that this machine trusts, and those of the certificates that the user has named.
 
-use crate::error::{Error, Kind, Result};
-use crate::text_file;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
@@ -12,16 +10,18 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{self, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use url::Url;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::text_file;
 
 const MAX_CERTIFICATES: usize = 16;
 
 /// Private certificates, each as the Base64 of its DER.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Certificates(pub(crate) Vec<String>);
+pub struct Certificates(pub Vec<String>);
 
 impl Certificates {
     /// Read a file in PEM or DER. A private key in it is left out.
-    pub(crate) fn parse(bytes: &[u8], from: &str) -> Result<Certificates> {
+    pub fn parse(bytes: &[u8], from: &str) -> Result<Certificates> {
         let text = text_file::trimmed(bytes);
         let mut found: Vec<CertificateDer<'_>> = CertificateDer::pem_slice_iter(text.as_bytes()).flatten().collect();
         if found.is_empty() {
@@ -36,7 +36,7 @@ impl Certificates {
         Ok(Certificates(found.iter().map(|certificate| STANDARD.encode(certificate)).collect()))
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
@@ -107,7 +107,7 @@ pub(super) fn tls(server: &Url, may_upgrade: bool, private: &Certificates) -> Re
         return Err(error.hint("install them: apt install ca-certificates"));
     }
 
-    let provider = crate::web::tls_provider();
+    let provider = crate::tls_provider();
     let config = ClientConfig::builder_with_provider(Arc::clone(&provider));
     let config = config.with_safe_default_protocol_versions().map_err(unusable)?;
     if usable == 0 {

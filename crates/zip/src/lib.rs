@@ -6,6 +6,8 @@
 //!
 //! Read in this order: [`path`] and [`kind`] (the names and types of members), [`error`], [`reader`], [`archive`].
 
+#![warn(missing_docs)]
+
 pub mod archive;
 pub mod error;
 pub mod kind;

@@ -7,12 +7,12 @@
 mod skip;
 
 mod crash;
-#[path = "../../../zip/tests/it/disk.rs"]
+#[path = "../../../crates/zip/tests/it/disk.rs"]
 mod disk;
 mod driver;
 mod durability;
 mod fold;
-#[path = "../../../zip/tests/it/handmade.rs"]
+#[path = "../../../crates/zip/tests/it/handmade.rs"]
 mod handmade;
 mod holes;
 mod keeping;
@@ -28,7 +28,7 @@ mod seed;
 #[path = "../../../tests/it/sweep.rs"]
 mod sweep;
 mod versions;
-#[path = "../../../zip/tests/it/wait.rs"]
+#[path = "../../../crates/zip/tests/it/wait.rs"]
 mod wait;
 mod zip;
 mod zip_of_others;

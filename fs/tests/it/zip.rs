@@ -1,6 +1,6 @@
 //! Zip archives as buckets: what they show, and what they report.
 //!
-//! `zip/tests/data/make.sh` describes how the archives there were made.
+//! `crates/zip/tests/data/make.sh` describes how the archives there were made.
 
 use super::handmade::{self, Member};
 use rustix::io::Errno;
@@ -19,7 +19,7 @@ use wizefs_fs::{ArchiveCheck, BucketPath, Cause, Content, FsError, MemorySink, O
 pub(crate) const ME: Caller = Caller { uid: 0, gid: 0, pid: 0 };
 
 pub(crate) fn data(name: &str) -> PathBuf {
-    std::path::absolute("../zip/tests/data").unwrap().join(name)
+    std::path::absolute("../crates/zip/tests/data").unwrap().join(name)
 }
 
 fn open(name: &str, passphrase: Option<&str>) -> ZipFs {

@@ -127,7 +127,7 @@ impl Ledger {
             matches!(logged.transaction.as_ref().and_then(Transaction::body), Some(Body::DeleteBucket { .. }))
         };
         let mut deleted = None;
-        self.visit_history(&History::Bucket(*bucket), Order::NewestFirst, until, &mut |logged| {
+        self.visit_history(&LogScope::Bucket(*bucket), Order::NewestFirst, until, &mut |logged| {
             deleted = logged.filter(is_deletion).and_then(|logged| logged.index);
             if deleted.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         })?;

@@ -49,7 +49,7 @@ impl Ledger {
     ///
     /// # Errors
     /// See [`LedgerError`].
-    pub fn history(&self, which: &History, order: Order, from: Option<u64>, limit: usize) -> Result<Vec<Logged>> {
+    pub fn history(&self, which: &LogScope, order: Order, from: Option<u64>, limit: usize) -> Result<Vec<Logged>> {
         let mut found = Vec::new();
         if limit > 0 {
             self.visit_history(which, order, from, &mut |logged| {
@@ -68,7 +68,7 @@ impl Ledger {
     /// See [`LedgerError`].
     pub fn visit_history(
         &self,
-        which: &History,
+        which: &LogScope,
         order: Order,
         from: Option<u64>,
         visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
@@ -79,19 +79,19 @@ impl Ledger {
     fn visit_with(
         &self,
         width: Width,
-        which: &History,
+        which: &LogScope,
         order: Order,
         from: Option<u64>,
         visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,
     ) -> Result<()> {
         let mut timeline = self.timeline();
         match (which, order) {
-            (History::All, _) => timeline.all(order, from, &mut |_, logged| visit(logged)),
-            (History::Bucket(bucket), _) => timeline.of_bucket(bucket, order, from, &mut |_, logged| visit(logged)),
-            (History::Path(bucket, path), Order::NewestFirst) => {
+            (LogScope::All, _) => timeline.all(order, from, &mut |_, logged| visit(logged)),
+            (LogScope::Bucket(bucket), _) => timeline.of_bucket(bucket, order, from, &mut |_, logged| visit(logged)),
+            (LogScope::Path(bucket, path), Order::NewestFirst) => {
                 timeline.newest_of_path(bucket, path, width, from, visit)
             }
-            (History::Path(bucket, path), Order::OldestFirst) => {
+            (LogScope::Path(bucket, path), Order::OldestFirst) => {
                 // All transactions must be found before the first can be returned.
                 let (mut found, mut flow) = (Vec::new(), ControlFlow::Continue(()));
                 timeline.of_path(bucket, path, width, &mut |at, logged| {

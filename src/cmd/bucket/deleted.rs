@@ -1,14 +1,15 @@
 //! `wizefs list --deleted`, `wizefs bucket undelete` and `wizefs bucket erase`.
 
-use crate::api::{BucketErased, DeletedBucket, DeletedBuckets, Undeleted};
-use crate::client::segment;
 use crate::cmd::Context;
 use crate::cmd::confirm::{Effect, confirm};
 use crate::cmd::offsite::erased_where;
-use crate::error::Result;
-use crate::name::{BucketName, escape};
-use crate::terminal::{Table, count, short, size};
+use crate::terminal::Table;
 use axum::http::Method;
+use wizefs_api::error::Result;
+use wizefs_api::name::{BucketName, escape};
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::url::segment;
+use wizefs_api::{BucketErased, DeletedBucket, DeletedBuckets, Undeleted};
 
 const ROUTE: &str = "/v1/deleted-buckets";
 
@@ -48,11 +49,11 @@ pub(super) struct EraseArgs {
     force: bool,
 }
 
-pub(in crate::cmd) fn all(context: &Context) -> Result<DeletedBuckets> {
+pub(crate) fn all(context: &Context) -> Result<DeletedBuckets> {
     context.with_node(|client| client.get(ROUTE))
 }
 
-pub(in crate::cmd) fn list(context: &Context) -> Result<()> {
+pub(crate) fn list(context: &Context) -> Result<()> {
     let (out, deleted) = (&context.out, all(context)?);
     if out.json {
         return out.document(&deleted);
@@ -84,7 +85,7 @@ pub(super) fn undelete(context: &Context, args: &UndeleteArgs) -> Result<()> {
     bring_back(context, &args.wanted, args.name.as_deref().map(BucketName::new).transpose()?.as_ref())
 }
 
-pub(in crate::cmd) fn bring_back(context: &Context, wanted: &str, name: Option<&BucketName>) -> Result<()> {
+pub(crate) fn bring_back(context: &Context, wanted: &str, name: Option<&BucketName>) -> Result<()> {
     let query = name.map(|name| format!("?as={}", segment(name.as_str().as_bytes()))).unwrap_or_default();
     let uri = format!("{ROUTE}/{}/undelete{query}", segment(wanted.as_bytes()));
     let undeleted: Undeleted = context.with_node(|client| client.call(Method::POST, &uri, None::<&()>))?;

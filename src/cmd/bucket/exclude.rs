@@ -1,14 +1,14 @@
 //! `wizefs bucket exclude`.
 
 use super::versions::uri;
-use crate::api::{ExclusionsReply, ExclusionsRequest};
 use crate::cmd::{Context, complete, real_path};
-use crate::error::{Error, Kind, Result};
-use crate::node::exclusions::checked;
-use crate::text_file;
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{ExclusionsReply, ExclusionsRequest};
+use wizefs_datadir::text_file;
+use wizefs_storage::files::exclusions::checked;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -81,5 +81,5 @@ fn summary(ExclusionsReply { bucket, patterns, .. }: &ExclusionsReply) -> String
     if patterns.is_empty() {
         return format!("{bucket} excludes nothing");
     }
-    format!("{bucket} excludes {}", crate::error::listed(patterns))
+    format!("{bucket} excludes {}", wizefs_api::error::listed(patterns))
 }

@@ -1,14 +1,15 @@
 //! `wizefs bucket versions` and `wizefs bucket hold`.
 
-use crate::api::{HoldReply, HoldRequest, KeptSnapshot, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
-use crate::client::segment;
 use crate::cmd::confirm::{Effect, confirm};
 use crate::cmd::{Context, complete, parse_size, real_path};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::terminal::{Measure, Progress, Terminal, count, size};
+use crate::terminal::{Measure, Progress, Terminal};
 use axum::http::Method;
 use clap_complete::engine::ArgValueCompleter;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::{count, size};
+use wizefs_api::url::segment;
+use wizefs_api::{HoldReply, HoldRequest, KeptSnapshot, VersionsMode, VersionsReply, VersionsRequest, VersionsState};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -171,7 +172,7 @@ fn losses(request: &VersionsRequest, now: Option<Retention>) -> Vec<String> {
 }
 
 /// What a bucket keeps, as the end of a sentence.
-pub(in crate::cmd) fn promise(state: &VersionsState) -> String {
+pub(crate) fn promise(state: &VersionsState) -> String {
     match (state.mode, state.days) {
         (VersionsMode::On, 0) => "on: while there is room".to_owned(),
         (VersionsMode::On, days) => format!("on: at least {}, then while there is room", count(days.into(), "day")),
@@ -216,7 +217,7 @@ fn show(out: &Terminal, reply: &VersionsReply) -> Result<()> {
 }
 
 /// Say what a bucket cannot bring back although nothing is wrong, and how to free room.
-pub(in crate::cmd) fn explain_limits(out: &Terminal, name: &BucketName, state: &VersionsState) {
+pub(crate) fn explain_limits(out: &Terminal, name: &BucketName, state: &VersionsState) {
     if state.problem.is_none() && state.not_kept > 0 {
         let files = count(state.not_kept, "file");
         out.hint(&format!(
@@ -286,7 +287,9 @@ pub(super) fn hold(context: &Context, args: &HoldArgs) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use VersionsMode::{Off, On, Present};
+    use wizefs_api::VersionsMode::Off;
+    use wizefs_api::VersionsMode::On;
+    use wizefs_api::VersionsMode::Present;
 
     #[test]
     fn only_a_lower_setting_is_a_loss() {

@@ -1,13 +1,13 @@
 //! Shows the node's list of problems as findings. An area without a problem gets a line that describes it.
 
 use super::{Finding, Outcome};
-use crate::api::{Alerts, ProblemList, Settings, Status, VersionsMode};
 use crate::client::Client;
 use crate::cmd::offsite::{HOW_TO_BACK_UP, NO_BACKUP, SAME_DISK};
-use crate::error::Result;
-use crate::problem::{Problem, Severity};
-use crate::root::{self, Root};
-use crate::terminal::{count, short, size};
+use wizefs_api::error::Result;
+use wizefs_api::problem::{Problem, Severity};
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::{Alerts, ProblemList, Settings, Status, VersionsMode};
+use wizefs_datadir::root::{self, Root};
 
 impl From<Problem> for Finding {
     fn from(problem: Problem) -> Finding {

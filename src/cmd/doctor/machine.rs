@@ -1,13 +1,13 @@
 //! The machine: FUSE, its helper, the clock.
 
 use super::Finding;
-use crate::error::plain;
-use crate::node::{ALLOW_OTHERS, may_allow_other};
 use std::fs::OpenOptions;
 use std::io::ErrorKind;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::PathBuf;
 use std::process::Command;
+use wizefs_api::error::plain;
+use wizefs_storage::catalog::mountpoint::{ALLOW_OTHERS, may_allow_other};
 
 pub(super) fn check(fix: bool) -> Vec<Finding> {
     let mut found = vec![device(fix)];

@@ -1,11 +1,8 @@
 //! The root folder: who can write it, its dead mounts and its ports, and whether its node answers.
 
-use super::{Context, Finding, listed};
+use super::{Finding, listed};
 use crate::client::Client;
-use crate::config::{Config, Listen};
-use crate::name::pasted;
-use crate::registry::Registry;
-use crate::root::{Root, lock_holder, problems};
+use crate::cmd::Context;
 use rustix::fs::{Access, access};
 use std::io::ErrorKind;
 use std::net::TcpListener;
@@ -13,6 +10,10 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use std::sync::mpsc::channel;
 use std::time::Duration;
+use wizefs_api::name::pasted;
+use wizefs_datadir::config::{Config, Listen};
+use wizefs_datadir::registry::Registry;
+use wizefs_datadir::root::{Root, lock_holder, problems};
 
 /// A node that does not answer for this long hangs.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -56,7 +57,7 @@ pub(super) fn make_private(root: &Root) -> Vec<Finding> {
         found.push(match std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)) {
             Ok(()) => Finding::fixed("keys", format!("only you can read {}", path.display())),
             Err(e) => {
-                let text = format!("cannot make {} private: {}", path.display(), crate::error::plain(&e));
+                let text = format!("cannot make {} private: {}", path.display(), wizefs_api::error::plain(&e));
                 Finding::error("keys", text, "use wizefs as the owner of the folder")
             }
         });
@@ -113,7 +114,7 @@ fn served(client: Client, root: &Root) -> Result<Vec<Finding>, Finding> {
 
 /// Mounts of this root folder without a running node are dead.
 fn mounts(root: &Root, fix: bool) -> Vec<Finding> {
-    let all = match crate::node::our_mounts() {
+    let all = match wizefs_storage::catalog::mountpoint::our_mounts() {
         Ok(all) => all,
         Err(error) => return vec![Finding::failed("mounts", &error)],
     };
@@ -165,7 +166,7 @@ fn ports(config: &Config) -> Vec<Finding> {
                 Finding::error("ports", format!("{address} for {service} is taken by another program"), hint)
             }
             Err(e) => {
-                let text = format!("{address} for {service} cannot be used: {}", crate::error::plain(&e));
+                let text = format!("{address} for {service} cannot be used: {}", wizefs_api::error::plain(&e));
                 Finding::error("ports", text, format!("choose another address with {flag} 127.0.0.1:0, or {flag} off"))
             }
         });

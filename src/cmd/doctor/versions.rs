@@ -1,12 +1,12 @@
 //! `doctor --fix` for the index of the versions.
 
 use super::Finding;
-use crate::api::{Reindexed, Status};
-use crate::client::segment;
 use crate::cmd::Context;
-use crate::error::Result;
-use crate::terminal::count;
 use axum::http::Method;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
+use wizefs_api::{Reindexed, Status};
 
 /// Rebuild the index of the packs of each bucket that has some. This reads them all.
 pub(super) fn reindex(context: &Context) -> Result<Vec<Finding>> {

@@ -3,11 +3,11 @@
 use super::{MOST_PROOF, Pinned};
 use crate::client::Client;
 use crate::cmd::shards;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
 use crate::site::STATE;
 use crate::site::fetch::Fetcher;
-use crate::text_file;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_datadir::text_file;
 use wizefs_ledger::{Label, StateProof};
 
 /// The two names, unless the text is an address. `host:8080` is none either.

@@ -1,17 +1,18 @@
 //! `wizefs mount --fg`. The command is a client of the node, so that a signal ends its own mount and no other.
 
-use super::{Args, Context, first_reply, mount, print_result, quicker};
-use crate::api::{BucketStatus, Buckets, MountState};
+use super::{Args, first_reply, mount, print_result, quicker};
 use crate::client::Client;
-use crate::cmd::{ended, unmount};
-use crate::config::Config;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::{Stop, our_mounts};
-use crate::server::background::Reporter;
-use crate::server::{self, FirstMount};
+use crate::cmd::{Context, ended, unmount};
 use crate::terminal::interrupt;
 use std::time::Instant;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{BucketStatus, Buckets, MountState};
+use wizefs_datadir::config::Config;
+use wizefs_server::FirstMount;
+use wizefs_server::background::Reporter;
+use wizefs_storage::catalog::mountpoint::our_mounts;
+use wizefs_storage::mounts::ending::Stop;
 
 pub(super) fn run(context: &Context, args: &Args, first: FirstMount) -> Result<u8> {
     let config = context.serving_config(&args.listen)?;
@@ -70,5 +71,5 @@ fn be_the_node(context: &Context, config: &Config, first: FirstMount, notify: Op
         }
         Err(e) => tracing::error!("cannot report that the folder is usable: {e}"),
     });
-    ended(context, server::run(config, Some(first), &reporter).map_err(|e| quicker(e, since))?)
+    ended(context, wizefs_server::run(config, Some(first), &reporter).map_err(|e| quicker(e, since))?)
 }

@@ -1,10 +1,11 @@
 //! `wizefs mount` for a line of fstab or a unit, which put their mount on the node's list of wanted mounts.
 
-use super::{Args, Context, ask, become_node, is_there, print_result, retry_if_node_ends};
-use crate::api::{Mounted, WantedBy};
-use crate::error::Result;
-use crate::server::FirstMount;
-use crate::service::Unit;
+use super::{Args, ask, become_node, is_there, print_result, retry_if_node_ends};
+use crate::cmd::Context;
+use wizefs_api::error::Result;
+use wizefs_api::{Mounted, WantedBy};
+use wizefs_datadir::service::Unit;
+use wizefs_server::FirstMount;
 
 pub(super) fn run(context: &Context, args: &Args, by: WantedBy, mut first: FirstMount) -> Result<()> {
     // The node needs the passfile to mount the bucket again after a crash.

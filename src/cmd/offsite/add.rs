@@ -1,22 +1,21 @@
 //! `wizefs offsite add`.
 
 use super::Access;
-use crate::api::{AddOffsite, OffsiteAdded, OffsiteRecovery};
-use crate::atomic_file::Replacement;
 use crate::client::Client;
 use crate::cmd::confirm::{Effect, confirm};
 use crate::cmd::{Context, absolute};
-use crate::config::ListenArgs;
-use crate::error::{Error, Kind, Result};
-use crate::offsite::apart;
-use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::{self, Settings};
-use crate::root::{Root, container};
-use crate::terminal::{count, size};
-use crate::warning;
 use axum::http::Method;
 use jiff::SpanRelativeTo;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::quantity::{count, size};
+use wizefs_api::{AddOffsite, OffsiteAdded, OffsiteRecovery, warning};
+use wizefs_datadir::atomic_file::Replacement;
+use wizefs_datadir::config::ListenArgs;
+use wizefs_datadir::root::{Root, container};
+use wizefs_stores::apart;
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::settings::{self, Settings};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -94,7 +93,7 @@ fn expect_free(root: &Root, path: &Path) -> Result<()> {
     }
     container::expect_volume(root, path, "the recovery file")?;
     let folder = path.parent().and_then(|folder| folder.canonicalize().ok()).unwrap_or_default();
-    if crate::node::our_mounts()?.iter().any(|mount| folder.starts_with(mount)) {
+    if wizefs_storage::catalog::mountpoint::our_mounts()?.iter().any(|mount| folder.starts_with(mount)) {
         let error =
             Error::new(Kind::Usage, "the recovery file would be lost with its bucket, whose users could read it");
         return Err(error.hint("choose a place outside all buckets"));

@@ -1,13 +1,13 @@
 //! `wizefs offsite prune`.
 
 use super::described;
-use crate::api::OffsitePruned;
 use crate::cmd::Context;
 use crate::cmd::confirm::{Effect, confirm};
-use crate::error::Result;
-use crate::name::BucketName;
 use crate::terminal::{Measure, Progress};
 use axum::http::Method;
+use wizefs_api::OffsitePruned;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -32,7 +32,7 @@ pub(super) struct Args {
 }
 
 fn request(context: &Context, bucket: Option<&BucketName>, dry_run: bool) -> Result<OffsitePruned> {
-    let bucket = bucket.map(|name| format!("&bucket={}", crate::client::segment(name.as_str().as_bytes())));
+    let bucket = bucket.map(|name| format!("&bucket={}", wizefs_api::url::segment(name.as_str().as_bytes())));
     let uri = format!("/v1/offsite/prune?dry_run={dry_run}{}", bucket.unwrap_or_default());
     let progress = Progress::start(&context.out, "pruning the store", Measure::Bytes, None);
     context.with_node(|client| client.work(Method::POST, &uri, None::<&()>, &progress))

@@ -1,26 +1,25 @@
 //! `wizefs offsite rescue`.
 
-mod for_page;
-
-pub(in crate::cmd) use for_page::resume;
+pub(super) mod for_page;
 
 use super::Access;
-use crate::api::Warns;
-use crate::api::{Rescued, Status, Stopping};
 use crate::client::Client;
 use crate::cmd::{Context, integrity};
-use crate::config::ListenArgs;
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::{Occupant, Rescue, rescue};
-use crate::name::pasted;
-use crate::offsite::recovery::{Place, Recovery};
-use crate::offsite::settings::{Address, Settings};
-use crate::root::{Root, container};
-use crate::terminal::{Measure, Progress, Terminal, count, interrupt};
-use crate::warning;
+use crate::terminal::{Measure, Progress, Terminal, interrupt};
 use axum::http::Method;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use wizefs_api::Warns;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_api::quantity::count;
+use wizefs_api::{self as api, Rescued, Status, Stopping, warning};
+use wizefs_backup::{Occupant, Rescue};
+use wizefs_datadir::config::ListenArgs;
+use wizefs_datadir::root::{Root, container};
+use wizefs_node::rescue::rescue;
+use wizefs_stores::recovery::{Place, Recovery};
+use wizefs_stores::settings::{Address, Settings};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -64,7 +63,7 @@ fn expect_outside_buckets(root: &Path) -> Result<()> {
     // The root and its parents may not exist yet.
     let existing =
         crate::cmd::absolute(root)?.ancestors().find_map(|above| above.canonicalize().ok()).unwrap_or_default();
-    if crate::node::our_mounts()?.iter().any(|mount| existing.starts_with(mount)) {
+    if wizefs_storage::catalog::mountpoint::our_mounts()?.iter().any(|mount| existing.starts_with(mount)) {
         let error = Error::new(Kind::Usage, "this root would be in a bucket, whose versions would keep your keys");
         return Err(error.hint("choose a place outside all buckets with --root DIR"));
     }
@@ -130,7 +129,7 @@ fn source_at(args: &Args, recovery: &Recovery, place: &Place) -> Result<Rescue> 
 ///
 /// A disk may be in a drawer. But S3 has the newest saves, so a real rescue does not go without it unless `--from` says so.
 fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) -> Result<Rescue> {
-    let asked = crate::parallel::map(places.len(), places, |place| {
+    let asked = wizefs_runner::parallel::map(places.len(), places, |place| {
         source_at(args, recovery, place).and_then(|source| Ok((source.height()?, source)))
     });
     let rank = |(height, source): &(u64, Rescue)| (*height, source.settings.is_folder());
@@ -161,7 +160,7 @@ fn newest(out: &Terminal, args: &Args, recovery: &Recovery, places: &[Place]) ->
 fn all_places(args: &Args, recovery: &Recovery) -> Vec<Place> {
     let mut places = recovery.places();
     // The rescue reports a store that cannot be used.
-    let known = crate::parallel::map(places.len(), &places, |place| {
+    let known = wizefs_runner::parallel::map(places.len(), &places, |place| {
         source_at(args, recovery, place).and_then(|source| source.other_places()).unwrap_or_default()
     });
     for place in known.into_iter().flatten() {
@@ -217,7 +216,7 @@ pub(super) fn run(context: &Context, args: &Args) -> Result<()> {
         && let Err(error) = context.with_lasting_node(&ListenArgs::default(), |_| Ok(()))
     {
         let error = Error { message: format!("the node does not run: {error}"), ..error };
-        rescued.problem.get_or_insert(crate::api::ErrorBody::from(&error).error);
+        rescued.problem.get_or_insert(api::ErrorBody::from(&error).error);
     }
     out.hear(rescued.warnings());
     if out.json { out.document(&rescued) } else { show(out, &rescued) }?;

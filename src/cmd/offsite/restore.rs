@@ -1,26 +1,27 @@
 //! `wizefs offsite rescue --to`: restores one bucket or path from the store into a plain folder, through a temporary trial root.
 
-use crate::api;
 use crate::client::Client;
-use crate::cmd::restore::{CheckedFolder, Needs};
-use crate::cmd::{Context, bucket, restore};
-use crate::config::{Config, ListenArgs};
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::{Opened, Rescue, open_for_restore};
-use crate::name::Target;
-use crate::node::access::Caller;
-use crate::node::past::PastTree;
-use crate::node::versions::{Archives, unwatched};
-use crate::node::{Node, PastMounts};
+use crate::cmd::restore::{self, CheckedFolder, Needs};
+use crate::cmd::{Context, bucket};
 use crate::passphrase::PassArgs;
-use crate::root::{Root, RootLock, make_folder, trial};
 use crate::terminal::{Measure, Progress};
-use crate::when::When;
 use std::ffi::OsString;
 use std::ops::ControlFlow;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::Target;
+use wizefs_api::when::When;
+use wizefs_backup::Rescue;
+use wizefs_datadir::config::{Config, ListenArgs};
+use wizefs_datadir::root::{Root, RootLock, make_folder, trial};
+use wizefs_node::Node;
+use wizefs_node::rescue::{Opened, open_for_restore};
+use wizefs_storage::access::Caller;
+use wizefs_storage::history::{PastTree, Scope};
+use wizefs_storage::repositories::unwatched;
 
 const PREFIX: &str = "wizefs-restore-";
 
@@ -55,7 +56,7 @@ impl TemporaryRoot {
         let folder = PathBuf::from(std::env::var_os("TMPDIR").unwrap_or_else(|| "/var/tmp".into()));
         TemporaryRoot::remove_abandoned(&folder);
 
-        let random = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a name", &e))?;
+        let random = wizefs_api::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a name", &e))?;
         let path = folder.join(format!("{PREFIX}{random}"));
         make_folder(&path, 0o700).map_err(|error| error.hint("choose another folder with TMPDIR"))?;
         Ok(TemporaryRoot(path))
@@ -108,17 +109,16 @@ pub(super) fn run(context: &Context, from: &Rescue, args: &Args, folder: &Path) 
 }
 
 fn last_moment(node: &Node, target: &Target) -> Result<When> {
-    PastTree::last_sound_moment(node, &target.bucket)?.map_or(Ok(When::Now), |at| When::parse(&at))
+    PastTree::last_sound_moment(&node.history, &target.bucket)?.map_or(Ok(When::Now), |at| When::parse(&at))
 }
 
 fn unlock(node: &Node, tree: &PastTree, args: &Args) -> Result<()> {
-    let mounts = PastMounts::of(node);
     if let Some(path) = &args.recovery_key {
-        return mounts.unlock_with_key(tree, &bucket::read_recovery_key(path)?);
+        return node.past_mounts.unlock_with_key(tree, &bucket::read_recovery_key(path)?);
     }
 
     let is_wrong = |error: &Error| error.kind == Kind::Passphrase;
-    let attempt = |form: &[u8]| mounts.unlock(tree, &api::Passphrase(form.to_vec().into()));
+    let attempt = |form: &[u8]| node.past_mounts.unlock(tree, &api::Passphrase(form.to_vec().into()));
     args.pass.read(tree.name.as_str())?.open(is_wrong, attempt).map(drop)
 }
 
@@ -131,17 +131,12 @@ fn write(
 ) -> Result<()> {
     let out = &context.out;
     let name = &target.bucket;
-    let tree = PastTree::stored_at(
-        node,
-        Caller::node(),
-        (name, crate::node::past::Scope::Snapshot),
-        &when.to_string(),
-        &mut unwatched,
-    )?;
+    let tree =
+        PastTree::stored_at(&node.history, Caller::node(), (name, Scope::Snapshot), &when.to_string(), &mut unwatched)?;
 
-    if Archives::of(node).was_stored(&tree.id)? {
+    if node.versions.was_archive_stored(&tree.id)? {
         let path = folder.path.join(format!("{}.zip", name.as_str().trim_end_matches(".zip")));
-        if !Archives::of(node).write(&tree.id, &path)? {
+        if !node.versions.write_archive(&tree.id, &path)? {
             let error = Error::new(
                 Kind::Damaged,
                 format!("parts of {} are zeros, because the store has lost them", path.display()),
@@ -153,7 +148,7 @@ fn write(
         return if out.json { out.document(&reply) } else { Ok(()) };
     }
 
-    if node.is_encrypted(&tree.id)? {
+    if node.catalog.is_encrypted(&tree.id)? {
         unlock(node, &tree, args)?;
     }
 

@@ -2,30 +2,30 @@
 
 use super::Request;
 use super::unpack::{Destination, Obstacle, metadata_of};
-use crate::api::{Restored, TreeLine};
 use crate::client::{Client, Part, ended_early};
 use crate::cmd::overwrite;
-use crate::error::{Error, Kind, Result, listed};
 use crate::terminal::{Measure, Progress, Terminal};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::{Restored, TreeLine};
 use wizefs_fs::Account;
 
 /// What a tree needs of the machine that gets it.
 #[derive(Default)]
-pub(in crate::cmd) struct Needs {
+pub(crate) struct Needs {
     /// The least bytes that its files take.
-    pub(in crate::cmd) room: u64,
-    pub(in crate::cmd) accounts: BTreeSet<Account>,
+    pub(crate) room: u64,
+    pub(crate) accounts: BTreeSet<Account>,
 }
 
 /// May refuse a tree before anything is written.
-type Check<'a> = &'a dyn Fn(&Needs) -> Result<()>;
+pub(crate) type Check<'a> = &'a dyn Fn(&Needs) -> Result<()>;
 
 #[derive(Clone, Copy)]
-pub(in crate::cmd) struct CheckedFolder<'a> {
-    pub(in crate::cmd) path: &'a Path,
-    pub(in crate::cmd) check: Check<'a>,
+pub(crate) struct CheckedFolder<'a> {
+    pub(crate) path: &'a Path,
+    pub(crate) check: Check<'a>,
 }
 
 /// Write what `request` names into `folder`.

@@ -1,12 +1,12 @@
 //! `wizefs undelete`, which means `wizefs restore --deleted`, or `wizefs bucket undelete` for the name of a deleted bucket.
 
-use crate::api::{DeletedBucket, V};
 use crate::cmd::bucket::deleted;
-use crate::cmd::{Context, complete, restore};
-use crate::error::{Kind, Result};
-use crate::terminal::short;
+use crate::cmd::{Context, complete};
 use clap_complete::engine::ArgValueCompleter;
 use std::ffi::OsString;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::quantity::short;
+use wizefs_api::{DeletedBucket, V};
 
 /// Restore deleted files, as restore --deleted does, or a deleted bucket.
 #[derive(Debug, clap::Args)]
@@ -44,7 +44,7 @@ pub struct Args {
 /// # Errors
 /// As [`restore::run`].
 pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
-    let restoring = restore::Args {
+    let restoring = super::Args {
         target: args.target.clone(),
         at: args.at.clone(),
         deleted: true,
@@ -53,9 +53,9 @@ pub(crate) fn run(context: &Context, args: &Args) -> Result<()> {
         force: args.force,
         dry_run: args.dry_run,
         yes: args.yes,
-        ..restore::Args::default()
+        ..super::Args::default()
     };
-    match restore::run(context, &restoring) {
+    match super::run(context, &restoring) {
         Err(error) if error.kind == Kind::BucketUnknown => match deleted_bucket(context, args) {
             Some(bucket) if args.dry_run => foretell(context, &bucket),
             Some(bucket) => deleted::bring_back(context, &bucket.id, None),

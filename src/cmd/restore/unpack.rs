@@ -1,10 +1,6 @@
 //! Writes the stream of a tree into a folder. No link in that folder is followed, and a file gets its name when it is complete.
 //! An entry that the folder cannot hold is skipped.
 
-use crate::api::{Inexact, Restored, Skipped, TreeEntry, TreeKind};
-use crate::atomic_file;
-use crate::error::{Error, Kind, Result};
-use crate::name::{bucket_path, is_below};
 use rustix::fs::{AtFlags, CWD, FileType, Mode, OFlags};
 use rustix::io::Errno;
 use std::collections::HashSet;
@@ -14,6 +10,10 @@ use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{bucket_path, is_below};
+use wizefs_api::{self as api, Inexact, Restored, Skipped, TreeEntry, TreeKind};
+use wizefs_datadir::atomic_file;
 use wizefs_fs::lease::through_procfs;
 use wizefs_fs::{Attributes, BucketPath, Metadata, sparse};
 
@@ -76,7 +76,7 @@ fn malformed() -> Error {
 pub(super) fn metadata_of(entry: &TreeEntry) -> Metadata {
     let own = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
     let (uid, gid) = entry.owner.unwrap_or(own);
-    let mtime_ns = entry.mtime_ns.unwrap_or(crate::api::now_us() as i64 * 1000);
+    let mtime_ns = entry.mtime_ns.unwrap_or(api::now_us() as i64 * 1000);
 
     let mut metadata = Metadata::default().with(Attributes { mode: entry.mode, uid, gid, mtime_ns });
     metadata.xattrs.extend(entry.xattrs.iter().cloned());
@@ -347,7 +347,7 @@ impl<'a> Destination<'a> {
         for Folder { fd, path, metadata, .. } in self.folders.split_off(depth.min(self.folders.len())).into_iter().rev()
         {
             if let Some(Err(error)) = metadata.map(|metadata| self.give(&path, &metadata, fd)) {
-                self.note(&path, Some(&format!("other permissions, because of: {}", crate::error::plain(&error))));
+                self.note(&path, Some(&format!("other permissions, because of: {}", wizefs_api::error::plain(&error))));
             }
         }
     }

@@ -1,18 +1,22 @@
 //! Finds the token or the recorded file that an argument of `wizefs token` means. A file of this machine comes first.
 
-use crate::api::{self, BucketStatus, Buckets, Create, CreateLine, Match, MountState, Stored, Token, Tokens, WirePath};
-use crate::client::{Client, segments};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName, Target};
-use crate::proof_check::{hashed, missing};
+use crate::client::Client;
 use crate::site::fill;
-use crate::terminal::{Measure, Progress, Terminal, short};
+use crate::terminal::{Measure, Progress, Terminal};
 use axum::http::Method;
 use sha2::{Digest, Sha256};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName, Target};
+use wizefs_api::quantity::short;
+use wizefs_api::url::segments;
+use wizefs_api::{
+    self as api, BucketStatus, Buckets, Create, CreateLine, Match, MountState, Stored, Token, Tokens, WirePath,
+};
+use wizefs_evidence::proof_check::{hashed, missing};
 
 /// The bucket for minted files that no other bucket has.
 const BUCKET: &str = "tokens";

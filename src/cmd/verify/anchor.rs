@@ -1,10 +1,11 @@
 //! Prints what the anchor of a proof says, and checks `--shard`.
 
 use super::times;
-use crate::api::AnchorVerdict;
-use crate::error::Result;
-use crate::proof_check;
-use crate::terminal::{Terminal, count};
+use crate::terminal::Terminal;
+use wizefs_api::AnchorVerdict;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::count;
+use wizefs_evidence::proof_check;
 
 /// The end of a sentence about something that is anchored.
 pub(super) fn place(AnchorVerdict { shard, time, .. }: &AnchorVerdict) -> String {

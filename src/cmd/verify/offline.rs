@@ -1,19 +1,20 @@
 //! `wizefs verify --proof`: reads the files of a proof, and prints the verdict.
 
 use super::{Args, anchor, times};
-use crate::api::{CertifiedBlock, EntryPlace, Verified};
 use crate::cmd::proof::beside;
 use crate::cmd::{Context, token};
-use crate::config::file;
-use crate::error::{Error, Kind, Result};
-use crate::proof_check::{self, Claim, Dates, Page, Trusted, slice};
-use crate::root::Root;
 use crate::terminal::Terminal;
-use crate::text_file;
-use crate::when::When;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::when::When;
+use wizefs_api::{CertifiedBlock, EntryPlace, Verified};
+use wizefs_datadir::config::file;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::text_file;
+use wizefs_evidence::proof_check::{self, Claim, Dates, Page, Trusted, slice};
+use wizefs_evidence::time_stamp::Roots;
 use wizefs_ledger::proof::Cosigner;
 use wizefs_ledger::{LogKey, Policy, ProofFile, Vkey};
 
@@ -60,7 +61,7 @@ pub(super) fn run(context: &Context, args: &Args, file: &Path, path: &Path) -> R
 
 /// Without a policy, a root folder believes its own log and its own witnesses.
 pub(super) fn trusted(context: &Context, args: &Args, proof: &str) -> Result<Trusted> {
-    let mut roots = crate::time_stamp::Roots::built_in();
+    let mut roots = Roots::built_in();
     for path in &args.ca {
         roots.add(&read(path)?).map_err(|why| Error::new(Kind::Usage, format!("{}: {why}", path.display())))?;
     }

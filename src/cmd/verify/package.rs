@@ -2,16 +2,17 @@
 
 use super::offline::{trusted, warn_of_log_key, warn_of_signer};
 use super::{Args, anchor, times};
-use crate::api::{InvalidPackage, PackageFacts, PackageSigner, PackageVerdict, PackageWitness};
 use crate::cmd::Context;
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::pasted;
-use crate::package::exceptions::{Code, shortened};
-use crate::package::{self, Outcome, Source};
-use crate::proof_check::fingerprint;
-use crate::terminal::{Measure, Progress, Terminal, count};
-use crate::when::When;
+use crate::terminal::{Measure, Progress, Terminal};
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::pasted;
+use wizefs_api::quantity::count;
+use wizefs_api::when::When;
+use wizefs_api::{InvalidPackage, PackageFacts, PackageSigner, PackageVerdict, PackageWitness};
+use wizefs_evidence::package::exceptions::{Code, shortened};
+use wizefs_evidence::package::{self, Outcome, Source};
+use wizefs_evidence::proof_check::fingerprint;
 
 /// 27 if the signer is not trusted, and 1 if contents are left out.
 pub(super) fn run(context: &Context, args: &Args, path: &Path) -> Result<u8> {
@@ -76,7 +77,7 @@ fn refuse(out: &Terminal, invalid: &InvalidPackage) -> Result<u8> {
     }
 
     let why = if out.json || out.quiet { listed(&texts) } else { count(texts.len() as u64, "difference") };
-    Err(Error::new(Kind::Damaged, crate::name::escape(&format!("the package is not valid: {why}"))).without_hint())
+    Err(Error::new(Kind::Damaged, wizefs_api::name::escape(&format!("the package is not valid: {why}"))).without_hint())
 }
 
 fn show_items(out: &Terminal, head: &str, items: &[String]) -> Result<()> {

@@ -1,9 +1,10 @@
 //! Prints what witnesses and voters say about the time of a proof.
 
-use crate::api::{AnchorVerdict, CertifiedBlock, Confirmation, Verified, WitnessKind};
-use crate::error::Result;
-use crate::terminal::{Terminal, count};
+use crate::terminal::Terminal;
 use jiff::{SignedDuration, Timestamp};
+use wizefs_api::error::Result;
+use wizefs_api::quantity::count;
+use wizefs_api::{AnchorVerdict, CertifiedBlock, Confirmation, Verified, WitnessKind};
 
 const FROM_OWNER: &str = "Its key came with the owner's key, so the owner may have made it: get it from the cosigner, and give it with --witnesses";
 const DAY_SECONDS: i64 = 86_400;
@@ -122,7 +123,7 @@ mod tests {
             block: 1,
             time,
             percent: 75,
-            entry: crate::api::EntryPlace::In,
+            entry: wizefs_api::EntryPlace::In,
             fingerprint: String::new(),
         };
         let check =

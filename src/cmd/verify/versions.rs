@@ -1,11 +1,13 @@
 //! `wizefs verify --versions`: reads the packs.
 
-use crate::api::{Buckets, PacksChecked};
-use crate::client::{Client, segment};
-use crate::error::{Kind, Result};
-use crate::name::BucketName;
-use crate::terminal::{Measure, Progress, Terminal, size};
+use crate::client::Client;
+use crate::terminal::{Measure, Progress, Terminal};
 use axum::http::Method;
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::size;
+use wizefs_api::url::segment;
+use wizefs_api::{Buckets, PacksChecked};
 
 /// Check the packs of one bucket or of all, and print the results. Returns the kind of the worst finding.
 pub(super) fn check(out: &Terminal, client: &Client, bucket: Option<&BucketName>) -> Result<Option<Kind>> {

@@ -1,17 +1,18 @@
 //! `wizefs witness add`, `list`, `now`, `remove` and `for`.
 
-use crate::api::{NewWitness, NodePolicy, Witness, WitnessFor, WitnessKind, WitnessedLog, Witnesses};
-use crate::client::segment;
 use crate::cmd::Context;
-use crate::error::{Error, Kind, Result};
-use crate::name::pasted;
-use crate::terminal::{Table, Terminal, count};
-use crate::text_file;
-use crate::time_stamp::Roots;
+use crate::terminal::{Table, Terminal};
 use axum::http::Method;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_api::quantity::count;
+use wizefs_api::url::segment;
+use wizefs_api::{NewWitness, NodePolicy, Witness, WitnessFor, WitnessKind, WitnessedLog, Witnesses};
+use wizefs_datadir::text_file;
+use wizefs_evidence::time_stamp::Roots;
 
 /// The most bytes to read of a file with certificates or a login.
 const MAX_FILE: u64 = 512 << 10;
@@ -217,7 +218,7 @@ fn cosigning(out: &Terminal, log: &WitnessedLog, is_ended: bool) -> Result<()> {
         false => {
             let host = url::Url::parse(&log.url).ok().and_then(|url| url.domain().map(str::to_owned));
             let name = host.filter(|host| host.len() <= 64).unwrap_or_else(|| "friend".to_owned());
-            let fingerprint = crate::proof_check::fingerprint::of_cosigner(&log.key).unwrap_or_default();
+            let fingerprint = wizefs_evidence::proof_check::fingerprint::of_cosigner(&log.key).unwrap_or_default();
             out.note(&format!("an auditor may ask you for this key, or for its fingerprint: {fingerprint}"));
             out.line(&format!("wizefs witness add {name} {} --key {}", pasted(&log.url), pasted(&log.key)))
         }

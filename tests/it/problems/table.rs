@@ -113,7 +113,7 @@ impl Row {
 #[test]
 fn each_code_has_a_row_a_line_in_the_manual_and_a_title_in_the_interface() {
     let read = |path: &str| fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
-    let source = read("src/problem.rs");
+    let source = read("crates/api/src/problem.rs");
     let definitions = source.lines().filter(|line| line.contains(": Code = "));
     let codes: BTreeSet<&str> = definitions.map(|line| line.split('"').nth(1).unwrap()).collect();
 

@@ -1,5 +1,5 @@
 // The root certificates for time stamps: those that wizefs trusts, and those in a file that somebody has put in.
-import builtIn from '../../../src/time_stamp/roots.pem';
+import builtIn from '../../../crates/evidence/src/time_stamp/roots.pem';
 import { base64, need, unlessRefused } from './bytes.ts';
 import { type Certificate, certificateOf } from './certificate.ts';
 

@@ -1,7 +1,7 @@
 // The English texts for looking after a node: remedies, alerts, and restoring from a backup.
 import type { RemedyAction } from '../api-types.ts';
 
-/** The next step for each code of src/problem.rs. */
+/** The next step for each code of crates/api/src/problem.rs. */
 export const advice = {
   'ledger-damaged':
     'No changes are accepted. Delete nothing. Check the ledger, and restore it from the backup if it cannot be rebuilt.',

@@ -6,7 +6,7 @@ export const health = {
   since: 'Since:',
   acknowledge: 'Acknowledge',
   acknowledged: (count: number) => (count === 1 ? '1 acknowledged problem' : `${count} acknowledged problems`),
-  /** By the codes of src/problem.rs. */
+  /** By the codes of crates/api/src/problem.rs. */
   titles: {
     'ledger-damaged': 'The ledger is damaged',
     'disk-failing': 'The disk reports errors',
@@ -76,7 +76,7 @@ export const safety = {
   time: 'Trusted timestamp',
   addWitness: 'Add a witness',
   manageWitnesses: 'Manage witnesses',
-  /** By the codes of src/features/health/safety.rs. */
+  /** By the codes of crates/monitoring/src/safety.rs. */
   answers: {
     on: (count: number) => `On for ${folders(count)}`,
     off: (count: number) => `Off for ${folders(count)}`,

@@ -1,4 +1,4 @@
-// The English texts of the warnings of src/warning/catalogue.rs. Their `items` and `detail` are shown below the text.
+// The English texts of the warnings of crates/api/src/warning/catalogue.rs. Their `items` and `detail` are shown below the text.
 export const warnings = {
   other: 'wizefs has sent a warning.',
   more: 'Further warnings: {count}',

@@ -721,7 +721,7 @@ export const en = {
   },
   changedInConf: 'These are set where wizefs is started, in node.conf, or in the file users.',
 
-  /** For each kind of failure in src/error.rs, and those of the page itself. */
+  /** For each kind of failure in crates/api/src/error.rs, and those of the page itself. */
   kinds: {
     'not-final': 'This is stored, but not final yet, because other nodes cannot be reached',
     failed: 'The operation failed. See the details',

@@ -10,7 +10,7 @@ const { namesOf } = await load('actors.ts');
 const { decode, encode, named, pathOf } = await load('path.ts');
 
 test('every kind of failure of the node has a sentence', () => {
-  const source = readFileSync(new URL('../../../src/error.rs', import.meta.url), 'utf8');
+  const source = readFileSync(new URL('../../../crates/api/src/error.rs', import.meta.url), 'utf8');
   const kinds = [...source.matchAll(/row\(Kind::\w+, "([a-z-]+)"/g)].map(([, name]) => name);
   assert.ok(kinds.length > 35, `only ${kinds.length} kinds`);
   assert.deepEqual(

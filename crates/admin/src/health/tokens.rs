@@ -1,35 +1,38 @@
 //! Finds the access tokens with the role `write` that cannot write to their buckets.
 
-use crate::api::{Actor, Status, User, UserRole};
-use crate::name::{BucketName, bucket_path, pasted};
-use crate::node::Node;
-use crate::node::access::{Action, Caller, Disk, Way};
-use crate::problem::{Code, Problem};
+use super::Inspector;
 use std::collections::VecDeque;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::name::{BucketName, bucket_path, pasted};
+use wizefs_api::problem::{Code, Problem};
+use wizefs_api::{Actor, Status, User, UserRole};
 use wizefs_fs::{Credentials, Metadata};
+use wizefs_storage::access::{Access, Action, Caller, Disk, Way};
 
 /// The search for a writable folder looks at this many, from the top folder down, because the disk must answer at once.
 const MOST_FOLDERS: usize = 200;
 /// It lists no further folder once it has read this many names.
 const MOST_NAMES: usize = 10_000;
 
-pub(super) fn inspect(node: &Node, status: &Status) -> Vec<Problem> {
+pub(super) fn inspect(inspector: &Inspector, status: &Status) -> Vec<Problem> {
     // `Users::problems` reports a list that cannot be read.
-    let tokens = node.users.list().unwrap_or_default().into_iter();
+    let tokens = inspector.access.users.list().unwrap_or_default().into_iter();
     tokens
         .filter(|token| !token.removed && !token.expired)
-        .filter_map(|token| replaced_bucket(node, status, &token).or_else(|| problem_of(node, status, &token)))
+        .filter_map(|token| {
+            replaced_bucket(&inspector.access, status, &token).or_else(|| problem_of(inspector, status, &token))
+        })
         .collect()
 }
 
 /// A token does not cover a new bucket that has got the name of its deleted one.
-fn replaced_bucket(node: &Node, status: &Status, token: &User) -> Option<Problem> {
+fn replaced_bucket(access: &Access, status: &Status, token: &User) -> Option<Problem> {
     let (name, caller) = (&token.name, Caller::of_token(token.clone(), Actor::default()));
     let mut present = status.buckets.iter().map(|bucket| &bucket.origin);
-    let bucket = present.find(|bucket| token.permissions.buckets.contains(bucket) && !caller.can_read(node, bucket))?;
+    let bucket =
+        present.find(|bucket| token.permissions.buckets.contains(bucket) && !caller.can_read(access, bucket))?;
 
     let message =
         format!("the token of {name} cannot write to {bucket}, because it is for an earlier bucket of that name");
@@ -38,7 +41,7 @@ fn replaced_bucket(node: &Node, status: &Status, token: &User) -> Option<Problem
 }
 
 /// A token for some buckets should be able to write to each of them, and one for all buckets to at least one.
-fn problem_of(node: &Node, status: &Status, token: &User) -> Option<Problem> {
+fn problem_of(inspector: &Inspector, status: &Status, token: &User) -> Option<Problem> {
     let (name, account) = (&token.name, token.permissions.account.as_ref()?);
     let caller = Caller::of_token(token.clone(), Actor::default());
     let other_account = format!("name another account: wizefs user set {name} --as ACCOUNT");
@@ -61,14 +64,18 @@ fn problem_of(node: &Node, status: &Status, token: &User) -> Option<Problem> {
     }
 
     let names_buckets = !token.permissions.buckets.is_empty();
-    let covered: Vec<_> = status.buckets.iter().filter(|bucket| caller.can_read(node, &bucket.origin)).collect();
-    if covered.is_empty() && !names_buckets && status.buckets.iter().any(|bucket| !node.is_mail(&bucket.origin)) {
+    let covered: Vec<_> =
+        status.buckets.iter().filter(|bucket| caller.can_read(&inspector.access, &bucket.origin)).collect();
+    if covered.is_empty()
+        && !names_buckets
+        && status.buckets.iter().any(|bucket| !inspector.catalog.is_mail(&bucket.origin))
+    {
         let message = format!("the token of {name} cannot write, because its account {account} can reach no bucket");
         let remedy = format!("name its buckets: wizefs user set {name} --bucket BUCKET");
         return Some(Problem::new(Code::TOKEN_CANNOT_WRITE, name, message, remedy));
     }
 
-    let known = covered.into_iter().filter_map(|bucket| Some((bucket, can_write(node, who, &bucket.origin)?)));
+    let known = covered.into_iter().filter_map(|bucket| Some((bucket, can_write(inspector, who, &bucket.origin)?)));
     let (writable, closed): (Vec<_>, Vec<_>) = known.partition(|(_, is_writable)| *is_writable);
     let (bucket, _) = closed.first().filter(|_| writable.is_empty() || names_buckets)?;
 
@@ -84,14 +91,14 @@ fn problem_of(node: &Node, status: &Status, token: &User) -> Option<Problem> {
 
 /// Whether `who` can write to a folder near the top of a bucket, without opening it. `None` for a closed archive, and if its disk
 /// does not answer.
-fn can_write(node: &Node, who: &Credentials, name: &BucketName) -> Option<bool> {
-    let open = node.open.lock().get(name).cloned();
+fn can_write(inspector: &Inspector, who: &Credentials, name: &BucketName) -> Option<bool> {
+    let open = inspector.buckets.open.lock().get(name).cloned();
     let folders = match open {
         Some(bucket) => Folders::Open(Disk::of(&*bucket.fs_at_once()?)),
-        None => Folders::Closed(node.conf(name).ok()?.originpath),
+        None => Folders::Closed(inspector.catalog.conf(name).ok()?.originpath),
     };
     let who = who.clone();
-    node.health.probes.ask(name, move || folders.has_writable(&who)).ok()??
+    inspector.catalog.probes.ask(name, move || folders.has_writable(&who)).ok()??
 }
 
 /// The stored folders of a bucket. Their paths are relative to its top folder.

@@ -2,11 +2,11 @@
 //!
 //! The new bucket has the same key. So the recovery key stays valid, and an interrupted copy needs no second passphrase.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
-use crate::recovery_key;
 use std::path::{Path, PathBuf};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
+use wizefs_datadir::recovery_key;
 use wizefs_fs::sealed::{KEY_FILE, find_stored, has_stored_names, is_key_of, is_stored, key_files_of, top_of};
 use wizefs_ledger::{BucketKey, KeyError};
 
@@ -14,9 +14,9 @@ use wizefs_ledger::{BucketKey, KeyError};
 const DATA: &str = "data";
 
 /// A folder with the stored files of an encrypted bucket, and what can open them.
-pub(crate) struct Rescue {
+pub struct Rescue {
     /// The folder.
-    pub(crate) stored: PathBuf,
+    pub stored: PathBuf,
     key_files: Vec<PathBuf>,
     recovery: Option<PathBuf>,
 }
@@ -24,7 +24,7 @@ pub(crate) struct Rescue {
 impl Rescue {
     /// Look at the folder of `request`, which may be the stored folder, one in it, or the bucket's own folder around it. `None`
     /// for an ordinary folder, even if it has a copy of a key file.
-    pub(crate) fn of_request(request: &api::Create) -> Option<Rescue> {
+    pub fn of_request(request: &api::Create) -> Option<Rescue> {
         let from = request.from.as_ref()?.canonicalize().ok()?;
         let stored = if from.join("wizefs.conf").is_file() { from.join(DATA) } else { from };
         let recovery = request.recovery.clone();
@@ -34,7 +34,7 @@ impl Rescue {
     }
 
     /// Whether the passphrase must be the one that the files have now. With the recovery key, it is a new one.
-    pub(crate) fn needs_old_passphrase(&self) -> bool {
+    pub fn needs_old_passphrase(&self) -> bool {
         self.recovery.is_none()
     }
 

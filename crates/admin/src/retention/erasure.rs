@@ -1,24 +1,24 @@
 //! `forget`: erases a transaction and its content.
 
-use super::history::Names;
-use super::notes::Notes;
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
-use crate::node::copies::Copies;
-use crate::node::snapshots::{self, Snapshots};
-use crate::node::versions::{Holds, Versions};
-use crate::notary::Notary;
-use crate::when::When;
+use super::Retention;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::short;
+use wizefs_api::when::When;
 use wizefs_ledger::{BucketId, Standing, Transaction, TxId};
+use wizefs_storage::access::Caller;
+use wizefs_storage::buckets::snapshots;
+use wizefs_storage::chain::notary::Notary;
+use wizefs_storage::log::Names;
+use wizefs_storage::snapshots::Snapshots;
 
-impl Node {
+impl Retention {
     /// The name of the bucket of a transaction about a file, if that is open.
     fn open_bucket_of(&self, txid: &TxId) -> Result<Option<BucketName>> {
-        let transaction = self.logged(txid)?.and_then(|logged| logged.transaction);
-        let bucket = transaction.as_ref().and_then(Transaction::file).and_then(|file| self.open_bucket(&file.bucket));
+        let transaction = self.chain.logged(txid)?.and_then(|logged| logged.transaction);
+        let bucket =
+            transaction.as_ref().and_then(Transaction::file).and_then(|file| self.buckets.open_bucket(&file.bucket));
         Ok(bucket.map(|bucket| bucket.name.clone()))
     }
 
@@ -26,7 +26,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] for a transaction that is unknown, pending, current or not about a file.
-    pub(crate) fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Warned<api::Forgotten>> {
+    pub fn forget(&self, txid: &str, dry_run: bool) -> Result<api::Warned<api::Forgotten>> {
         let txid = self.whole_id(txid)?;
         if self.ledger.standing() != Standing::Alone {
             let text = "nothing can be erased while several machines keep the history: the others would still have it";
@@ -37,28 +37,28 @@ impl Node {
             self.ledger.prepare_erasure()?;
         }
 
-        let wait = |name: BucketName| self.wait_before_erasure(&name, &wizefs_fs::BucketPath::ROOT).0;
+        let wait = |name: BucketName| self.buckets.wait_before_erasure(&name, &wizefs_fs::BucketPath::ROOT).0;
         let warning = self.open_bucket_of(&txid)?.and_then(wait);
         if !self.ledger.pending_changes(u64::MAX).is_empty()
-            && let Err(error) = self.seal()
+            && let Err(error) = self.chain.seal()
         {
             // An erasure must work on a full disk.
             tracing::debug!(%error, "changes stay pending before an erasure");
         }
 
-        Versions::of(self).finish_erasures();
-        let logged = self.logged(&txid)?.filter(|_| dry_run);
-        let transaction = logged.map(|logged| Names::new(Caller::node()).line(self, &logged)).transpose()?;
+        self.versions.finish_erasures();
+        let logged = self.chain.logged(&txid)?.filter(|_| dry_run);
+        let transaction = logged.map(|logged| Names::new(Caller::node()).line(&self.log, &logged)).transpose()?;
         let reply = |(index, block), content_stays| {
             let forgotten =
                 api::Forgotten { v: api::V, txid: txid.to_string(), index, block, dry_run, content_stays, transaction };
             Ok(api::Warned::new(forgotten, warning))
         };
-        if let Some(place) = Notes::of(self).forget(&txid, dry_run)? {
+        if let Some(place) = self.notes.forget(&txid, dry_run)? {
             return reply(place, None);
         }
         let wizefs_ledger::Forgotten { index, block, bucket } = self.ledger.may_forget(&txid)?;
-        Holds::of(self).refuse(&bucket)?;
+        self.holds.refuse(&bucket)?;
         self.refuse_while_undeletable(&bucket)?;
         // The bytes of a note or of names are still on the disk.
         if bucket == BucketId::ZERO {
@@ -68,14 +68,14 @@ impl Node {
             return reply((index, block), None);
         }
         if dry_run {
-            return reply((index, block), Versions::of(self).forget((&bucket, &txid), None)?);
+            return reply((index, block), self.forget_put((&bucket, &txid), None)?);
         }
         if let Err(error) = self.preserve_last_number(&bucket, &txid) {
             // An erasure must work on a full disk, and this machine still knows the number.
             tracing::warn!(%error, "no snapshot has the number of the erased change");
         }
-        Notes::of(self).forget_about(bucket, &txid)?;
-        let content_stays = Versions::of(self).forget(
+        self.notes.forget_about(bucket, &txid)?;
+        let content_stays = self.forget_put(
             (&bucket, &txid),
             Some(&|| {
                 let known = self.ledger.bucket(&bucket)?;
@@ -97,15 +97,15 @@ impl Node {
     /// Take a snapshot before the last change of a bucket is erased. Otherwise its next home would reuse the number, and so hide the gap.
     fn preserve_last_number(&self, id: &BucketId, txid: &wizefs_ledger::TxId) -> Result<()> {
         let Some(bucket) = self.ledger.bucket(id)? else { return Ok(()) };
-        let erased = self.logged(txid)?.and_then(|logged| Some(logged.transaction?.file()?.change));
-        let last = Copies::of(self).last_change_in(id)?.map(|last| last.number);
-        if bucket.record.closed || erased != last || erased <= Some(Snapshots::of(self, id).last_number()?) {
+        let erased = self.chain.logged(txid)?.and_then(|logged| Some(logged.transaction?.file()?.change));
+        let last = self.chain.last_change_in(id)?.map(|last| last.number);
+        if bucket.record.closed || erased != last || erased <= Some(Snapshots::of(&self.ledger, id).last_number()?) {
             return Ok(());
         }
 
         let name = BucketName::new(bucket.record.name.as_str())?;
-        snapshots::request(self, Some(&name));
-        crate::node::past::record(self, &name)
+        snapshots::request(&self.buckets, Some(&name));
+        wizefs_storage::buckets::waiting::record(&self.buckets, &name)
     }
 
     /// The id of a transaction, of which `versions` prints only the beginning.
@@ -130,8 +130,15 @@ impl Node {
         let Some(known) = self.ledger.bucket(id)?.filter(|known| !known.record.closed) else {
             return Ok(());
         };
-        let bucket = self.bucket(&BucketName::new(known.record.name.as_str())?)?;
+        let bucket = self.buckets.bucket(&BucketName::new(known.record.name.as_str())?)?;
         let fs = bucket.fs()?;
         Ok(fs.erase_ended_intents()?)
+    }
+
+    /// Refuse to erase a transaction of a bucket that can still be undeleted. Its folder may have that file.
+    fn refuse_while_undeletable(&self, id: &BucketId) -> Result<()> {
+        let Some(bucket) = self.versions.undeletable_bucket(id)? else { return Ok(()) };
+        let error = Error::new(Kind::Refused, format!("the deleted {} is still kept whole", bucket.record.name));
+        Err(error.hint(format!("undelete it first, or erase it: wizefs bucket erase {}", short(&id.to_string()))))
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn check_all(fs: &AnyBucket, folder: &BucketPath, children: &[Child])
         let (_, blake3) = entry.as_ref()?.leaf()?.content.file()?;
         checker(path, &blake3?)
     };
-    crate::parallel::map(THREADS.min(children.len() / NAMES_PER_THREAD), children, check)
+    wizefs_runner::parallel::map(THREADS.min(children.len() / NAMES_PER_THREAD), children, check)
 }
 
 /// Drop these files from the page cache, so that a check reads the disk. A server may cache a file for months.

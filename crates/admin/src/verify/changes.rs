@@ -1,26 +1,27 @@
 //! Finds what has changed in a folder while it was not recording.
 
-use super::{Check, Tell, kept, place_on_disk, scheduled};
-use crate::api::{self, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySummary};
-use crate::clock::SECOND;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path};
-use crate::node::exclusions::Exclusions;
-use crate::node::{Finished, Foreign, Node, WantedMounts};
-use crate::problem::Problem;
-use crate::runner::{Pace, Worker};
+use super::{Check, Tell, Verifier, kept, place_on_disk, scheduled};
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
+use wizefs_api::clock::SECOND;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::problem::Problem;
+use wizefs_api::{self as api, ChangeKind, ReviewedPath, Unread, VerifyLine, VerifySummary};
 use wizefs_fs::{AnyBucket, BucketPath};
+use wizefs_runner::{Pace, Worker};
+use wizefs_storage::buckets::findings::Finished;
+use wizefs_storage::exclusions::Exclusions;
+use wizefs_storage::files::foreign::Foreign;
 
 /// Makes the wanted mounts that have failed or disappeared, and checks their folders. Its subjects are buckets.
-pub(crate) static MOUNTER: Worker<Node> = Worker {
+pub static MOUNTER: Worker<Verifier> = Worker {
     name: "mounter",
     pace: Pace { rest: Duration::ZERO..=Duration::from_secs(10), turn: SECOND, ..Pace::every(SECOND) },
     backoff: |_| SECOND..=SECOND,
-    due: |node, _| Ok(WantedMounts::of(node).due().iter().map(BucketName::to_string).collect()),
-    run: |node, name| {
-        WantedMounts::of(node).mount_if_due(&BucketName::new(name)?, &|name| look_for_changes(node, name));
+    due: |verifier, _| Ok(verifier.mounts.due().iter().map(BucketName::to_string).collect()),
+    run: |verifier, name| {
+        verifier.lifecycle.mount_if_due(&BucketName::new(name)?, &|name| look_for_changes(verifier, name));
         Ok(())
     },
     problem: |name, error| Problem::task_failed("mounter", &format!("cannot mount {name}"), error),
@@ -29,22 +30,22 @@ pub(crate) static MOUNTER: Worker<Node> = Worker {
 
 /// After an adopted folder was mounted, keep its outside edits, in a thread of its own. It is checked only if there are any, because that
 /// reads every byte.
-pub(crate) fn look_for_changes(node: &Node, name: &BucketName) {
+pub fn look_for_changes(verifier: &Verifier, name: &BucketName) {
     let is_wanted = |foreign: Foreign<'_>| {
-        foreign.is_possible() && (foreign.is_worth_comparing() || WantedMounts::of(node).has(name))
+        foreign.is_possible() && (foreign.is_worth_comparing() || verifier.mounts.is_wanted(name))
     };
-    if !Foreign::of(node, name).is_ok_and(is_wanted) {
+    if !Foreign::of(&verifier.files, name).is_ok_and(is_wanted) {
         return;
     }
 
     // After an error, a check runs already.
-    let checking = kept::Checking::begin(node, name).ok();
-    node.note_comparing(name, true);
-    let begun = scheduled::run_now(node, name, move |node, name| {
-        let differs = scheduled::yielding(node, name, || Foreign::of(node, name)?.keep_edits());
-        node.note_comparing(name, false);
+    let checking = kept::Checking::begin(verifier, name).ok();
+    verifier.buckets.note_comparing(name, true);
+    let begun = scheduled::run_now(verifier, name, move |verifier, name| {
+        let differs = scheduled::yielding(verifier, name, || Foreign::of(&verifier.files, name)?.keep_edits());
+        verifier.buckets.note_comparing(name, false);
         if differs? && checking.is_some() {
-            scheduled::yielding(node, name, || kept::run_noted(node, name, &BucketPath::ROOT))?;
+            scheduled::yielding(verifier, name, || kept::run_noted(verifier, name, &BucketPath::ROOT))?;
         }
         Ok(())
     });
@@ -57,12 +58,12 @@ pub(crate) fn look_for_changes(node: &Node, name: &BucketName) {
 ///
 /// # Errors
 /// As [`super::run`].
-pub(crate) fn review(node: &Node, name: &BucketName, path: &BucketPath, check: bool) -> Result<api::Review> {
-    let foreign = Foreign::of(node, name)?;
+pub fn review(verifier: &Verifier, name: &BucketName, path: &BucketPath, check: bool) -> Result<api::Review> {
+    let foreign = Foreign::of(&verifier.files, name)?;
     foreign.review(if check {
-        differences(node, name, path, &mut |_| Ok(()))?
+        differences(verifier, name, path, &mut |_| Ok(()))?
     } else {
-        node.findings(name).below(path)
+        verifier.buckets.findings(name).below(path)
     })
 }
 
@@ -70,11 +71,11 @@ pub(crate) fn review(node: &Node, name: &BucketName, path: &BucketPath, check: b
 ///
 /// # Errors
 /// As [`Foreign::accept`].
-pub(crate) fn accept_reviewed(node: &Node, name: &BucketName, paths: Vec<ReviewedPath>) -> Result<api::Accepted> {
-    let foreign = Foreign::of(node, name)?;
+pub fn accept_reviewed(verifier: &Verifier, name: &BucketName, paths: Vec<ReviewedPath>) -> Result<api::Accepted> {
+    let foreign = Foreign::of(&verifier.files, name)?;
     let (mut same, mut left) = (Vec::new(), Vec::new());
     for ReviewedPath { path, change } in paths {
-        let expect = |seen| expect_as_seen(node, name, &bucket_path(&path.bytes())?, seen);
+        let expect = |seen| expect_as_seen(verifier, name, &bucket_path(&path.bytes())?, seen);
         match change.map_or(Ok(()), expect) {
             Ok(()) => same.push(path),
             Err(error) => left.push(Unread { path, problem: error.message }),
@@ -87,19 +88,19 @@ pub(crate) fn accept_reviewed(node: &Node, name: &BucketName, paths: Vec<Reviewe
 }
 
 /// Refuse a path with another kind of change, and keep what is there now for the next review.
-fn expect_as_seen(node: &Node, name: &BucketName, path: &BucketPath, seen: ChangeKind) -> Result<()> {
-    let now = Foreign::of(node, name)?.review(own_differences(node, name, path)?)?;
+fn expect_as_seen(verifier: &Verifier, name: &BucketName, path: &BucketPath, seen: ChangeKind) -> Result<()> {
+    let now = Foreign::of(&verifier.files, name)?.review(own_differences(verifier, name, path)?)?;
     // In an encrypted bucket, a path in a stray folder is found only after that folder was accepted.
     let may_be_in_stray = seen == ChangeKind::New
         && now.changes.is_empty()
-        && matches!(*node.stored_bucket(name)?.fs()?, AnyBucket::Sealed(_));
+        && matches!(*verifier.buckets.stored_bucket(name)?.fs()?, AnyBucket::Sealed(_));
     if may_be_in_stray || now.changes.iter().any(|one| one.change == seen) {
         return Ok(());
     }
-    match differences(node, name, path, &mut |_| Ok(())) {
+    match differences(verifier, name, path, &mut |_| Ok(())) {
         Err(error) if error.kind == Kind::FileMissing => {
             let time = jiff::Timestamp::now().to_string();
-            node.keep_findings(Finished { bucket: name, path, time, files: 0, findings: Vec::new() });
+            verifier.buckets.keep_findings(Finished { bucket: name, path, time, files: 0, findings: Vec::new() });
         }
         checked => drop(checked?),
     }
@@ -107,16 +108,16 @@ fn expect_as_seen(node: &Node, name: &BucketName, path: &BucketPath, seen: Chang
 }
 
 /// Compare a path with the ledger, but not the contents of a folder. The result is not kept.
-fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<Vec<api::Finding>> {
+fn own_differences(verifier: &Verifier, name: &BucketName, path: &BucketPath) -> Result<Vec<api::Finding>> {
     let (time, mut findings) = (jiff::Timestamp::now().to_string(), Vec::new());
-    let bucket = node.stored_bucket(name)?;
+    let bucket = verifier.buckets.stored_bucket(name)?;
     let used = bucket.fs()?;
     let stored = place_on_disk(&used, path)?;
     let mut check = Check {
-        node,
+        verifier,
         bucket: &bucket,
         fs: &used.stored(),
-        exclusions: &Exclusions::of(node, &bucket.id)?,
+        exclusions: &Exclusions::of(&verifier.buckets, &bucket.id)?,
         detail: Tell::default(),
         reported_at: &mut Instant::now(),
         emit: &mut |line: &VerifyLine| {
@@ -136,7 +137,7 @@ fn own_differences(node: &Node, name: &BucketName, path: &BucketPath) -> Result<
 
 /// Compare a path with the ledger, and return all differences. Edits stay unrecorded. `seen` gets each one before anything is done about it.
 pub(super) fn differences(
-    node: &Node,
+    verifier: &Verifier,
     name: &BucketName,
     path: &BucketPath,
     seen: &mut dyn FnMut(&api::Finding) -> Result<()>,
@@ -148,12 +149,12 @@ pub(super) fn differences(
             result = seen(&finding);
             findings.push(finding);
         }
-        if node.is_stopping() {
+        if verifier.runner.is_stopping() {
             result = Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
         if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     };
-    let mut pass = super::Pass::new(node, Tell { verbose: false, progress: true }, &mut emit);
+    let mut pass = super::pass::Pass::new(verifier, Tell { verbose: false, progress: true }, &mut emit);
     pass.keeps = false;
     if pass.bucket(name, path)?.is_continue() {
         pass.finish()?;

@@ -1,25 +1,24 @@
 //! What a check does about a difference: it keeps outside edits as foreign versions, and marks damage.
 
 use super::recorded::expectation;
-use super::{Check, Verdict};
-use crate::api::{Difference, Finding};
-use crate::error::{Error, Result};
-use crate::name::bucket_path;
-use crate::node::chain::marks::{Marks, is_foreign};
-use crate::node::copies::Copies;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::{Node, OpenBucket};
+use super::{Check, Verdict, Verifier};
+use wizefs_api::error::{Error, Result};
+use wizefs_api::name::bucket_path;
+use wizefs_api::{Difference, Finding};
 use wizefs_fs::{AnyBucket, BucketPath, FsError, Purpose};
 use wizefs_ledger::Entry;
+use wizefs_storage::buckets::open_bucket::OpenBucket;
+use wizefs_storage::chain::marks::{Marks, is_foreign};
+use wizefs_storage::ledger_paths::tree_path;
 
 impl Check<'_> {
     pub(super) fn marks(&self) -> Marks<'_> {
-        Marks::of(self.node.ledger(), &self.bucket.id)
+        Marks::of(&self.verifier.ledger, &self.bucket.id)
     }
 
     /// Let the bucket keep or mark what differs at a path. Returns whether that has ended the difference.
     pub(super) fn keep_found(&self, path: &BucketPath, entry: Option<&Entry>, verdict: &Verdict) -> Result<bool> {
-        if Copies::of(self.node).is_copy(&self.bucket.id)? {
+        if self.verifier.catalog.is_copy(&self.bucket.id)? {
             return Ok(false);
         }
 
@@ -90,14 +89,20 @@ fn is_recorded_edit(fs: &AnyBucket, stored: &BucketPath) -> bool {
 }
 
 /// A file that differed from the ledger is foreign once its edit is recorded.
-pub(super) fn update_finding(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, finding: &mut Finding) -> Result<()> {
+pub(super) fn update_finding(
+    verifier: &Verifier,
+    bucket: &OpenBucket,
+    fs: &AnyBucket,
+    finding: &mut Finding,
+) -> Result<()> {
     if finding.difference != Difference::Damaged || !finding.fields.iter().any(|field| field == "content") {
         return Ok(());
     }
 
     let stored = bucket.stored_path(&bucket_path(&finding.path.bytes())?)?;
-    let entry = node.ledger().entry(&bucket.id, &tree_path(&stored)?)?;
-    let logged = entry.filter(is_foreign).map(|entry| node.logged(&entry.content_txid())).transpose()?.flatten();
+    let entry = verifier.ledger.entry(&bucket.id, &tree_path(&stored)?)?;
+    let logged =
+        entry.filter(is_foreign).map(|entry| verifier.chain.logged(&entry.content_txid())).transpose()?.flatten();
     if is_recorded_edit(fs, &stored)
         && logged.is_some_and(|logged| logged.block.is_none() || logged.block > finding.block)
     {

@@ -1,26 +1,26 @@
 //! Puts a copy of a file back, but only if it has the content that was recorded.
 
-use super::conditions::Conditional;
-use super::replaced::Replaced;
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
-use crate::node::chain::marks::Marks;
-use crate::node::copies::Copies;
-use crate::node::versions::Versions;
-use crate::node::{Node, OpenBucket};
+use super::Verifier;
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
 use std::io::{self, Read};
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
 use wizefs_fs::cipher::{BucketKeys, RECORD_BYTES};
 use wizefs_fs::sealed::is_record_of;
 use wizefs_fs::{BucketPath, ignoring_write_protection};
 use wizefs_ledger::{Cause, Content, Entry, Hashes};
+use wizefs_storage::buckets::open_bucket::OpenBucket;
+use wizefs_storage::buckets::replaced::Replaced;
+use wizefs_storage::chain::marks::Marks;
+use wizefs_storage::content_source::CopyProgress;
+use wizefs_storage::files::conditions::Conditional;
 
 /// Repairs files of one bucket from copies that the user has.
-pub(crate) struct FromCopy<'n> {
-    node: &'n Node,
+pub struct FromCopy<'n> {
+    verifier: &'n Verifier,
     bucket: Arc<OpenBucket>,
 }
 
@@ -82,10 +82,10 @@ fn peek<'a>(
 
 impl<'n> FromCopy<'n> {
     /// # Errors
-    /// As [`Node::bucket`].
-    pub(crate) fn of(node: &'n Node, name: &BucketName) -> Result<FromCopy<'n>> {
-        Copies::of(node).wait_until_writable(name)?;
-        Ok(FromCopy { node, bucket: node.bucket(name)? })
+    /// As `OpenBuckets::bucket`.
+    pub fn of(verifier: &'n Verifier, name: &BucketName) -> Result<FromCopy<'n>> {
+        verifier.local_copies.wait_until_writable(name)?;
+        Ok(FromCopy { verifier, bucket: verifier.buckets.bucket(name)? })
     }
 
     /// Store `copy` at `path`. It is compared with the ledger, and the present bytes are saved, before it gets its name. In an
@@ -94,13 +94,13 @@ impl<'n> FromCopy<'n> {
     /// # Errors
     /// [`Kind::Precondition`] if it has another content; [`Kind::FileMissing`] if there is nothing to compare it with. Then nothing
     /// has changed.
-    pub(crate) fn with_copy(&self, path: &BucketPath, copy: &mut dyn Read) -> Result<api::Repaired> {
+    pub fn with_copy(&self, path: &BucketPath, copy: &mut dyn Read) -> Result<api::Repaired> {
         let name = &self.bucket.name;
         let Recorded { size, hashes, mode, mtime_ns } = self.recorded(path)?;
         let stored_path = self.bucket.stored_path(path)?;
         let peeked = peek(self.bucket.keys(), size, copy);
         let (is_stored, mut copy) = peeked.map_err(|e| Error::io(Kind::Failed, "cannot read the copy", &e))?;
-        let replaced = Replaced::new(self.node, name)?;
+        let replaced = Replaced::new(&self.verifier.buckets, name)?;
         let fs = self.bucket.fs()?;
         let hashers = RefCell::new((Sha256::new(), blake3::Hasher::new()));
         let mut wanted = || {
@@ -113,12 +113,11 @@ impl<'n> FromCopy<'n> {
                 return Err(self.refusal(path, &stored_path));
             }
             let saved = replaced.save(&fs.stored(), &stored_path);
-            saved.map(|()| Versions::of(self.node).keep_before_repair(&self.bucket.id, &fs.stored(), &stored_path))
+            saved.map(|()| self.verifier.versions.keep_before_repair(&self.bucket.id, &fs.stored(), &stored_path))
         };
         let mut hashing = Hashing { content: &mut copy, hashers: &hashers };
         let mut content = Conditional { content: &mut hashing, wanted: &mut wanted, refused: None };
-        let copies = Copies::of(self.node);
-        let mut repairs = copies.repairs(&self.bucket, &replaced)?;
+        let mut repairs = self.verifier.copier.repairs(&self.bucket, &replaced)?;
         repairs.with_copy(&fs, path, hashes.blake3, |mask| {
             let stored = ignoring_write_protection(|| match is_stored {
                 true => fs.stored().put(&stored_path, Some(mode & mask), Some(mtime_ns), &mut content),
@@ -127,14 +126,14 @@ impl<'n> FromCopy<'n> {
             stored.map(drop).map_err(|e| content.refused.unwrap_or_else(|| Error::cannot("restore", name, path, e)))
         })?;
         drop(fs);
-        self.node.seal_or_keep().map_err(|error| {
+        self.verifier.chain.seal_or_keep().map_err(|error| {
             let saved = replaced.folder().map(|folder| format!("; the replaced bytes are saved in {folder}"));
             let done = format!("{name}/{path} was restored, but that is not recorded yet");
             Error { message: format!("{done}: {error}{}", saved.unwrap_or_default()), ..error }
         })?;
-        Versions::of(self.node).drop_saved_versions(&self.bucket.id, &replaced);
+        self.verifier.versions.drop_saved_versions(&self.bucket.id, &replaced);
         let repaired = vec![path.into()];
-        self.node.forget_findings(name, &repaired);
+        self.verifier.buckets.forget_findings(name, &repaired);
         Ok(api::Repaired {
             v: api::V,
             bucket: name.clone(),
@@ -164,9 +163,9 @@ impl<'n> FromCopy<'n> {
     /// The newest content at a path that is not foreign.
     fn recorded(&self, path: &BucketPath) -> Result<Recorded> {
         let name = &self.bucket.name;
-        let recorded = match self.node.leaf(&self.bucket, path)? {
+        let recorded = match self.verifier.buckets.leaf(&self.bucket, path)? {
             Some((entry, leaf)) if leaf.cause == Cause::Foreign => {
-                let good = Marks::of(&self.node.ledger, &self.bucket.id)
+                let good = Marks::of(&self.verifier.ledger, &self.bucket.id)
                     .last_vouched(&entry, &self.bucket.tree_path(path)?)?;
                 good.as_ref()
                     .and_then(Entry::leaf)

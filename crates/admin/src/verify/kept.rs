@@ -1,14 +1,13 @@
 //! Checks that the node makes by itself, and what is kept of a check.
 
-use super::{Tell, run, scheduled};
-use crate::api::{self, Difference, Finding, VerifyLine, VerifyPath};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::health::check_times::Target;
+use super::{Tell, Verifier, run, scheduled};
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, Difference, Finding, VerifyLine, VerifyPath};
 use wizefs_fs::BucketPath;
+use wizefs_storage::catalog::check_files::Target;
 
 /// What is kept of a line.
 pub(super) fn finding(line: &VerifyLine, time: &str) -> Option<Finding> {
@@ -26,36 +25,36 @@ pub(super) fn finding(line: &VerifyLine, time: &str) -> Option<Finding> {
 ///
 /// # Errors
 /// As [`run`]; [`Kind::Busy`] if a check of this bucket runs already.
-fn run_alone(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()> {
-    let _checking = Checking::begin(node, name)?;
-    run_noted(node, name, path)
+fn run_alone(verifier: &Verifier, name: &BucketName, path: &BucketPath) -> Result<()> {
+    let _checking = Checking::begin(verifier, name)?;
+    run_noted(verifier, name, path)
 }
 
 /// Shows a bucket as being checked, until it is dropped, also by a panic.
-pub(super) struct Checking(Arc<Node>, BucketName);
+pub(super) struct Checking(Arc<Verifier>, BucketName);
 
 impl Checking {
-    pub(super) fn begin(node: &Node, name: &BucketName) -> Result<Checking> {
-        if !node.note_check(name, Some(api::Progress { files: 0, bytes: 0 }), true) {
+    pub(super) fn begin(verifier: &Verifier, name: &BucketName) -> Result<Checking> {
+        if !verifier.buckets.note_check(name, Some(api::Progress { files: 0, bytes: 0 }), true) {
             return Err(Error::new(Kind::Busy, format!("{name} is being checked")).hint("wait until that has ended"));
         }
-        Ok(Checking(node.to_arc(), name.clone()))
+        Ok(Checking(verifier.to_arc(), name.clone()))
     }
 }
 
 impl Drop for Checking {
     fn drop(&mut self) {
-        self.0.note_check(&self.1, None, false);
+        self.0.buckets.note_check(&self.1, None, false);
     }
 }
 
 /// Make a check whose beginning the caller has noted, and note how far it is.
-pub(super) fn run_noted(node: &Node, name: &BucketName, path: &BucketPath) -> Result<()> {
-    run(node, Some((name, path)), Tell { verbose: false, progress: true }, &mut |line| {
+pub(super) fn run_noted(verifier: &Verifier, name: &BucketName, path: &BucketPath) -> Result<()> {
+    run(verifier, Some((name, path)), Tell { verbose: false, progress: true }, &mut |line| {
         if let VerifyLine::Progress(so_far) = line {
-            node.note_check(name, Some(api::Progress { files: so_far.files, bytes: so_far.bytes }), false);
+            verifier.buckets.note_check(name, Some(api::Progress { files: so_far.files, bytes: so_far.bytes }), false);
         }
-        if node.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if verifier.runner.is_stopping() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     })
 }
 
@@ -63,9 +62,9 @@ pub(super) fn run_noted(node: &Node, name: &BucketName, path: &BucketPath) -> Re
 ///
 /// # Errors
 /// The thread cannot be started.
-pub(crate) fn begin(node: &Arc<Node>, name: &BucketName) -> Result<()> {
-    scheduled::run_now(node, name, |node, name| {
-        scheduled::yielding(node, name, || run_alone(node, name, &BucketPath::ROOT))?;
-        scheduled::run(node, &Target::Versions(name.clone()))
+pub fn begin(verifier: &Arc<Verifier>, name: &BucketName) -> Result<()> {
+    scheduled::run_now(verifier, name, |verifier, name| {
+        scheduled::yielding(verifier, name, || run_alone(verifier, name, &BucketPath::ROOT))?;
+        scheduled::run(verifier, &Target::Versions(name.clone()))
     })
 }

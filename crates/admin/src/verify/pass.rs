@@ -1,22 +1,22 @@
 //! One run through one or several buckets. It saves the findings of each, and ends with one summary.
 
 use super::resume::Position;
-use super::{Check, Tell, ahead, kept, place_on_disk};
-use crate::api::{self, VerifyLine, VerifySummary};
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::BucketName;
-use crate::node::copies::Copies;
-use crate::node::exclusions::{Excluder, Exclusions};
-use crate::node::health::check_times::{CheckTimes, Target};
-use crate::node::{Finished, Node};
+use super::{Check, Tell, Verifier, ahead, kept, place_on_disk};
 use std::cell::RefCell;
 use std::fs::File;
 use std::ops::ControlFlow;
 use std::time::Instant;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, VerifyLine, VerifySummary};
 use wizefs_fs::{AnyBucket, BucketPath};
+use wizefs_storage::buckets::findings::Finished;
+use wizefs_storage::catalog::check_files::Target;
+use wizefs_storage::exclusions::Exclusions;
+use wizefs_storage::files::exclusions::Excluder;
 
 pub(super) struct Pass<'a> {
-    node: &'a Node,
+    verifier: &'a Verifier,
     detail: Tell,
     emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
     start: Instant,
@@ -32,7 +32,7 @@ pub(super) struct Pass<'a> {
 
 impl<'a> Pass<'a> {
     pub(super) fn new(
-        node: &'a Node,
+        verifier: &'a Verifier,
         detail: Tell,
         emit: &'a mut dyn FnMut(&VerifyLine) -> ControlFlow<()>,
     ) -> Pass<'a> {
@@ -40,7 +40,7 @@ impl<'a> Pass<'a> {
         let time = jiff::Timestamp::now().to_string();
         let summary = VerifySummary { v: api::V, ..VerifySummary::default() };
         Pass {
-            node,
+            verifier,
             detail,
             emit,
             start,
@@ -61,21 +61,21 @@ impl<'a> Pass<'a> {
     }
 
     pub(super) fn bucket(&mut self, name: &BucketName, path: &BucketPath) -> Result<ControlFlow<()>> {
-        let Pass { node, detail, position, .. } = *self;
+        let Pass { verifier, detail, position, .. } = *self;
         // Nobody needs a key to compare the copy of another machine's bucket.
-        let bucket = node.stored_bucket(name)?;
-        Copies::of(node).expect_comparable(name, &bucket.id)?;
-        Excluder::of(node, name).exclude_other_places(&bucket)?;
+        let bucket = verifier.buckets.stored_bucket(name)?;
+        verifier.catalog.expect_comparable(name, &bucket.id)?;
+        Excluder::of(&verifier.files, name).exclude_other_places(&bucket)?;
         let used = bucket.fs()?;
         // Of an encrypted bucket, what is stored is compared: the ledger has stored paths and hashes.
         let fs = used.stored();
         let stored = place_on_disk(&used, path)?;
         fs.drain()?;
 
-        let reads_disk = position.is_some() || CheckTimes::of(node).is_cache_old(name);
+        let reads_disk = position.is_some() || verifier.check_times.is_cache_old(name);
         if reads_disk
             && matches!(fs, AnyBucket::Lz(_) | AnyBucket::Zip(_))
-            && let Some(archive) = node.with_confs(|confs| confs.get(name).cloned())
+            && let Some(archive) = verifier.catalog.with_confs(|confs| confs.get(name).cloned())
         {
             ahead::drop_pages(File::open(archive.originpath));
         }
@@ -83,10 +83,10 @@ impl<'a> Pass<'a> {
         let before = if position.is_some() { 0 } else { self.summary.files };
         let mut findings = Vec::new();
         let mut check = Check {
-            node,
+            verifier,
             bucket: &bucket,
             fs: &fs,
-            exclusions: &Exclusions::of(node, &bucket.id)?,
+            exclusions: &Exclusions::of(&verifier.buckets, &bucket.id)?,
             detail,
             reported_at: &mut self.reported_at,
             emit: &mut |line: &VerifyLine| {
@@ -104,7 +104,7 @@ impl<'a> Pass<'a> {
         }
         self.left_out.extend(check.stuck);
         for finding in findings.iter_mut().filter(|_| self.keeps) {
-            super::found::update_finding(node, &bucket, &fs, finding)?;
+            super::found::update_finding(verifier, &bucket, &fs, finding)?;
         }
 
         let differing = findings.iter().map(|finding| {
@@ -114,10 +114,10 @@ impl<'a> Pass<'a> {
         let differing = differing.collect::<Result<Vec<_>>>()?;
 
         let files = self.summary.files - before;
-        node.keep_findings(Finished { bucket: name, path, time: self.time.clone(), files, findings });
+        verifier.buckets.keep_findings(Finished { bucket: name, path, time: self.time.clone(), files, findings });
         if path.is_root() {
             if reads_disk {
-                CheckTimes::of(node).note(&Target::Files(name.clone()));
+                verifier.check_times.note(&Target::Files(name.clone()));
             }
             if let AnyBucket::Lz(archive) = &fs
                 && self.keeps
@@ -125,9 +125,9 @@ impl<'a> Pass<'a> {
             {
                 archive.note_compared();
             }
-            Copies::of(node).note_checked(&bucket.id)?;
+            verifier.local_copies.note_checked(&bucket.id)?;
         }
-        Copies::of(node).fetch_again(&bucket.id, &differing).map(ControlFlow::Continue)
+        verifier.copier.fetch_again(&bucket.id, &differing).map(ControlFlow::Continue)
     }
 
     pub(super) fn finish(mut self) -> Result<()> {
@@ -141,7 +141,7 @@ impl<'a> Pass<'a> {
         let failure = if bad { Some(Kind::Damaged) } else { left_out.as_ref().map(|error| error.kind) };
         summary.exit = failure.map_or(0, Kind::exit);
         summary.seconds = self.start.elapsed().as_secs_f64();
-        self.node.counters().verified(&summary);
+        self.verifier.counters.verified(&summary);
         // At the end, it makes no difference whether the reader is still there.
         let _ended = (self.emit)(&VerifyLine::Summary(summary));
 

@@ -1,7 +1,7 @@
 //! What the ledger says of the content of a file, and whether a symbolic link agrees with it.
 
 use super::Verdict;
-use crate::api;
+use wizefs_api as api;
 use wizefs_fs::Found;
 use wizefs_ledger::{Cause, Content, Leaf};
 

@@ -1,14 +1,16 @@
 //! Decides what `repair` does about one path that differs from the ledger.
 
-use crate::api::{self, Difference};
-use crate::error::{Error, Kind, Result};
-use crate::name::pasted;
-use crate::node::chain::marks::Marks;
-use crate::node::past::databases::journals_of;
-use crate::node::{Node, OpenBucket};
+use super::Verifier;
 use rustix::io::Errno;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_api::{self as api, Difference};
 use wizefs_fs::{BucketPath, FoundKind, Mark};
 use wizefs_ledger::Entry;
+use wizefs_storage::buckets::open_bucket::OpenBucket;
+use wizefs_storage::chain::Chain;
+use wizefs_storage::chain::marks::Marks;
+use wizefs_storage::history::databases::journals_of;
 
 /// What a repair puts at a path.
 pub(super) enum Remedy {
@@ -21,21 +23,21 @@ pub(super) enum Remedy {
 
 /// Going back to the last good content undoes later writes of programs. That is done only to a damaged file that the user has named.
 pub(super) fn remedy(
-    node: &Node,
+    verifier: &Verifier,
     bucket: &OpenBucket,
     path: &BucketPath,
     difference: Difference,
     is_named: bool,
 ) -> Result<Remedy> {
     if bucket.fs()?.is_unreadable(&bucket.stored_path(path)?) {
-        return for_unreadable(node, bucket, path, is_named);
+        return for_unreadable(verifier, bucket, path, is_named);
     }
 
-    let marks = Marks::of(node.ledger(), &bucket.id);
+    let marks = Marks::of(&verifier.ledger, &bucket.id);
     let at = bucket.tree_path(path)?;
     let mut is_marked = false;
 
-    if let Some(entry) = node.ledger().entry(&bucket.id, &at)? {
+    if let Some(entry) = verifier.ledger.entry(&bucket.id, &at)? {
         is_marked = marks.mark(&entry)? == Mark::Damaged;
         // If a kept edit is lost or damaged, that edit comes back.
         let is_lost =
@@ -44,7 +46,7 @@ pub(super) fn remedy(
             && let Some(good) = marks.last_good(&entry, &at)?
         {
             if !marks.is_found(&entry)? {
-                return undoing_writes(node, bucket, path, good);
+                return undoing_writes(&verifier.chain, bucket, path, good);
             }
             return Ok(Remedy::LastGood(Box::new(good)));
         }
@@ -58,17 +60,17 @@ pub(super) fn remedy(
 }
 
 /// The disk cannot read a file that programs have written since its last version.
-fn for_unreadable(node: &Node, bucket: &OpenBucket, path: &BucketPath, is_named: bool) -> Result<Remedy> {
+fn for_unreadable(verifier: &Verifier, bucket: &OpenBucket, path: &BucketPath, is_named: bool) -> Result<Remedy> {
     let at = bucket.tree_path(path)?;
-    let good = match node.ledger().entry(&bucket.id, &at)? {
-        Some(entry) => Marks::of(node.ledger(), &bucket.id).last_hashed(&entry, &at)?,
+    let good = match verifier.ledger.entry(&bucket.id, &at)? {
+        Some(entry) => Marks::of(&verifier.ledger, &bucket.id).last_hashed(&entry, &at)?,
         None => None,
     };
 
     let target = format!("{}/{path}", bucket.name);
     let mut hint = "to keep the readable part, copy the file with ddrescue, and move the copy over it".to_owned();
     match good {
-        Some(good) if is_named => return undoing_writes(node, bucket, path, good),
+        Some(good) if is_named => return undoing_writes(&verifier.chain, bucket, path, good),
         Some(_) => hint += &format!(". To return to its last version: wizefs repair {}", pasted(&target)),
         None => {}
     }
@@ -77,7 +79,7 @@ fn for_unreadable(node: &Node, bucket: &OpenBucket, path: &BucketPath, is_named:
 }
 
 /// Go back to `good`, unless the file is a database with a journal. That belongs to the later content.
-fn undoing_writes(node: &Node, bucket: &OpenBucket, path: &BucketPath, good: Entry) -> Result<Remedy> {
+fn undoing_writes(chain: &Chain, bucket: &OpenBucket, path: &BucketPath, good: Entry) -> Result<Remedy> {
     let name = &bucket.name;
     for journal in journals_of(path) {
         match bucket.fs()?.inspect(&journal) {
@@ -88,7 +90,7 @@ fn undoing_writes(node: &Node, bucket: &OpenBucket, path: &BucketPath, good: Ent
         }
 
         let folder = path.split_last().map_or(BucketPath::ROOT, |(folder, _)| folder);
-        let time = node.logged(&good.txid)?.map_or("WHEN".to_owned(), |put| api::time_of(put.time_us));
+        let time = chain.logged(&good.txid)?.map_or("WHEN".to_owned(), |put| api::time_of(put.time_us));
         let text = format!(
             "{name}/{path} stays as it is, because the newer journal {journal} would corrupt an earlier version"
         );

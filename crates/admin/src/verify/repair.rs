@@ -3,52 +3,51 @@
 use super::changes::differences;
 use super::databases::{self, Damaged};
 use super::remedy::{Remedy, remedy};
-use super::{Check, Verdict};
-use crate::api::{self, Difference, Finding};
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::{BucketName, bucket_path};
-use crate::node::OpenBucket;
-use crate::node::copies::Copies;
-use crate::node::versions::{Versions, unwatched};
-use crate::node::{Node, Replaced};
+use super::{Check, Verdict, Verifier};
 use std::collections::BTreeSet;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, Difference, Finding};
 use wizefs_fs::{AnyBucket, BucketPath};
+use wizefs_storage::buckets::open_bucket::OpenBucket;
+use wizefs_storage::buckets::replaced::Replaced;
+use wizefs_storage::repositories::unwatched;
 
 /// Compare a path with the ledger, and replace damaged and missing files. New files stay, and so do foreign ones that programs have written. What is replaced becomes a version,
 /// or else stays below `ROOT/replaced`. A file that fails keeps no other from its repair.
 ///
 /// # Errors
 /// As [`super::run`]; [`Kind::Unsupported`] if a node that is alone does not keep a content; [`Kind::Unreachable`].
-pub(crate) fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Result<api::Repaired> {
-    let _marked = crate::who::repairing().act();
-    node.accept_recreated_backing(name)?;
-    let bucket = node.stored_bucket(name)?;
-    let is_copy = Copies::of(node).is_copy(&bucket.id)?;
-    let replaced = Replaced::new(node, name)?;
+pub fn repair(verifier: &Verifier, name: &BucketName, path: &BucketPath) -> Result<api::Repaired> {
+    let _marked = wizefs_storage::chain::attribution::repairing().act();
+    verifier.buckets.accept_recreated_backing(name)?;
+    let bucket = verifier.buckets.stored_bucket(name)?;
+    let is_copy = verifier.catalog.is_copy(&bucket.id)?;
+    let replaced = Replaced::new(&verifier.buckets, name)?;
     // The check itself has a copy replace all that differs.
     let stored = bucket.fs()?.stored();
     if !is_copy && stored.unsettled() > 0 {
         // The last writes to a damaged file must be a version before it is replaced.
-        crate::node::past::record(node, name)?;
+        wizefs_storage::buckets::waiting::record(&verifier.buckets, name)?;
     }
-    let mut found = differences(node, name, path, &mut |finding| match is_copy {
+    let mut found = differences(verifier, name, path, &mut |finding| match is_copy {
         true => replaced.save(&stored, &bucket.stored_path(&bucket_path(&finding.path.bytes())?)?),
         false => Ok(()),
     })?;
     let links = if is_copy { Vec::new() } else { other_names(&bucket, &found)? };
     let is_file_named = found.iter().any(|finding| finding.path == path.into());
     for link in &links {
-        found.extend(differences(node, name, link, &mut |_| Ok(()))?);
+        found.extend(differences(verifier, name, link, &mut |_| Ok(()))?);
     }
 
-    let fetched = if is_copy { Copies::of(node).wait_for_copy(name, &bucket.id) } else { Ok(()) };
+    let fetched = if is_copy { verifier.copier.wait_for_copy(name, &bucket.id) } else { Ok(()) };
     let mut failures: Vec<Error> = fetched.err().into_iter().collect();
     let mut foreign: Vec<Finding> = Vec::new();
     let mut damaged = Damaged::new();
     for finding in found {
         let at = bucket_path(&finding.path.bytes())?;
         let is_named = at == *path || (is_file_named && links.contains(&at));
-        match remedy(node, &bucket, &at, finding.difference, is_named)? {
+        match remedy(verifier, &bucket, &at, finding.difference, is_named)? {
             Remedy::Recorded => damaged.push((at, None)),
             Remedy::LastGood(good) if !is_copy => damaged.push((at, Some(*good))),
             Remedy::LastGood(_) | Remedy::None => foreign.push(finding),
@@ -58,11 +57,10 @@ pub(crate) fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Resul
     let mut aligned: Vec<api::Inexact> = Vec::new();
     if !is_copy && !damaged.is_empty() {
         // The repair takes owners and ACLs from the last snapshot.
-        crate::node::past::record(node, name)?;
-        aligned = databases::align(node, name, &mut damaged, &mut failures)?;
+        wizefs_storage::buckets::waiting::record(&verifier.buckets, name)?;
+        aligned = databases::align(verifier, name, &mut damaged, &mut failures)?;
     }
-    let copies = Copies::of(node);
-    let mut repairs = copies.repairs(&bucket, &replaced)?;
+    let mut repairs = verifier.copier.repairs(&bucket, &replaced)?;
     repairs.inexact.extend(aligned);
     let mut fetched = Vec::new();
     for (path, good) in damaged {
@@ -75,18 +73,18 @@ pub(crate) fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Resul
         }
     }
     failures.extend(repairs.finish().err());
-    failures.extend(node.seal_or_keep().err());
-    Versions::of(node).drop_saved_versions(&bucket.id, &replaced);
+    failures.extend(verifier.chain.seal_or_keep().err());
+    verifier.versions.drop_saved_versions(&bucket.id, &replaced);
     // The files are right now, so they can heal the packs.
-    let checked = path.is_root().then(|| Versions::of(node).check(name, &unwatched)).transpose();
+    let checked = path.is_root().then(|| verifier.versions.check(name, &unwatched)).transpose();
     let versions = checked
         .map_err(|error| failures.push(error))
         .unwrap_or_default()
         .filter(|it| it.damaged > 0 || it.problem.is_some());
     if path.is_root() {
-        failures.extend(copies.fetch_versions(&bucket.id).err());
+        failures.extend(verifier.copier.fetch_versions(&bucket.id).err());
     }
-    let repaired = confirm(node, name, &fetched, &mut failures);
+    let repaired = confirm(verifier, name, &fetched, &mut failures);
     let foreign = foreign.into_iter().filter(|_| !is_copy).map(|one| one.path).collect();
     let (saved, inexact) = (replaced.folder(), repairs.inexact);
     let reply = api::Repaired { v: api::V, bucket: name.clone(), repaired, saved, foreign, versions, inexact };
@@ -94,11 +92,16 @@ pub(crate) fn repair(node: &Node, name: &BucketName, path: &BucketPath) -> Resul
 }
 
 /// Check the replaced paths again. Returns those that are right.
-fn confirm(node: &Node, name: &BucketName, replaced: &[BucketPath], failures: &mut Vec<Error>) -> Vec<api::WirePath> {
+fn confirm(
+    verifier: &Verifier,
+    name: &BucketName,
+    replaced: &[BucketPath],
+    failures: &mut Vec<Error>,
+) -> Vec<api::WirePath> {
     let mut repaired: Vec<api::WirePath> = Vec::new();
     for path in replaced {
         let own = api::WirePath::from(path);
-        match differences(node, name, path, &mut |_| Ok(())) {
+        match differences(verifier, name, path, &mut |_| Ok(())) {
             Ok(found) if found.iter().all(|one| one.path != own || one.difference == Difference::Foreign) => {
                 repaired.push(own)
             }
@@ -142,17 +145,16 @@ fn incomplete(reply: &api::Repaired, failures: &[Error]) -> Option<Error> {
 impl Check<'_> {
     /// Judge a difference in a copy of another node's bucket: a path that is not updated yet is not damaged.
     pub(super) fn in_copy(&mut self, path: &BucketPath, verdict: Verdict, was_awaited: bool) -> Result<Verdict> {
-        let copies = Copies::of(self.node);
         if matches!(verdict, Verdict::Ok | Verdict::Pending) {
             return Ok(verdict);
         }
-        if !copies.is_awaited(&self.bucket.id, path)? {
+        if !self.verifier.downloads.is_awaited(&self.bucket.id, path)? {
             // It may have arrived after it was compared.
             return Ok(if was_awaited { Verdict::Pending } else { verdict });
         }
         if self.stuck.is_none() {
             let lacks = |why: String| format!("the copy of {} lacks changes: {why}", self.bucket.name);
-            let why = copies.obstacle(&self.bucket.id, path)?;
+            let why = self.verifier.local_copies.obstacle(&self.bucket.id, path)?;
             self.stuck = why.map(|why| Error::new(Kind::Failed, lacks(why)).without_hint());
         }
         Ok(Verdict::Pending)

@@ -68,7 +68,7 @@ impl From<LedgerError> for Error {
 
 impl Error {
     /// Convert an error of a bucket, and say what could not be done.
-    pub(crate) fn cannot(what: &str, bucket: &impl Display, path: &BucketPath, error: FsError) -> Error {
+    pub fn cannot(what: &str, bucket: &impl Display, path: &BucketPath, error: FsError) -> Error {
         let failed = Error::from(error);
         Error { message: format!("cannot {what} {bucket}/{path}: {}", failed.message), ..failed }
     }

@@ -9,7 +9,7 @@ use std::fmt;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(tag = "do", rename_all = "kebab-case")]
 #[schema(as = RemedyAction)]
-pub(crate) enum Action {
+pub enum Action {
     /// Undo the changes after a transaction: those of some accounts, or of everybody if none is named.
     Restore {
         bucket: BucketName,
@@ -111,7 +111,7 @@ impl fmt::Display for Action {
 
 impl Action {
     /// One action of each kind.
-    pub(crate) fn samples(bucket: &BucketName) -> Vec<Action> {
+    pub fn samples(bucket: &BucketName) -> Vec<Action> {
         let bucket = || bucket.clone();
         vec![
             Action::Restore { bucket: bucket(), at: "0123456789abcdef".repeat(4), by: vec!["ann".to_owned()] },
@@ -136,22 +136,5 @@ impl Action {
             Action::TakeOver { bucket: bucket(), machine: "lab".to_owned() },
             Action::TestAlerts { heartbeat: false },
         ]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use clap::Parser;
-    use clap::error::ErrorKind;
-
-    #[test]
-    fn each_action_is_a_command() {
-        for action in Action::samples(&BucketName::new("docs").unwrap()) {
-            let line = action.to_string();
-            let refusal = crate::cli::CommandLine::try_parse_from(line.split(' ')).err();
-            assert!(refusal.is_none_or(|refusal| refusal.kind() == ErrorKind::DisplayHelp), "{line}");
-            assert!(line.len() < 60, "{line}");
-        }
     }
 }

@@ -1,13 +1,13 @@
 //! The warnings that follow from the fields of a reply.
 
 use super::Warns;
-use crate::api::{
+use crate::name::BucketName;
+use crate::warning::{self, Warning};
+use crate::{
     AddressReply, ContentsErased, Difference, Exported, Forgotten, Handed, Inexact, Messages, Moment, Mounted,
     OffsiteAdded, OffsitePruned, OffsiteRemoved, PastFile, Proof, Published, Repaired, Rescued, Restored, Snapshot,
     Synced, WhyKept, WirePath,
 };
-use crate::name::BucketName;
-use crate::warning::{self, Warning};
 use std::collections::BTreeMap;
 use wizefs_ledger::{FileOp, ProofFile, Transaction};
 
@@ -40,7 +40,7 @@ fn of_snapshot(snapshot: &Snapshot) -> Option<Warning> {
 
 impl Moment {
     /// What anybody who looks at this moment should know.
-    pub(crate) fn warnings(&self, bucket: &BucketName) -> Vec<Warning> {
+    pub fn warnings(&self, bucket: &BucketName) -> Vec<Warning> {
         let warnings = [
             self.clock_jump.as_ref().map(|jump| warning::clock_went_back(bucket, &jump.from, &jump.to)),
             self.block_time.as_ref().map(|time| warning::dated_by_author(time)),
@@ -61,7 +61,7 @@ impl Moment {
         mixed.into_iter().chain(self.lacked_saves())
     }
 
-    pub(crate) fn lacked_saves(&self) -> Option<Warning> {
+    pub fn lacked_saves(&self) -> Option<Warning> {
         let lacks = self.lacks.as_ref()?;
         let paths = Vec::from_iter(lacks.paths.iter().map(shown));
         Some(warning::snapshot_lacks_saves(&crate::quantity::short(&lacks.at), lacks.count, &paths))
@@ -69,7 +69,7 @@ impl Moment {
 }
 
 impl PastFile {
-    pub(crate) fn warnings(&self, path: &str) -> Vec<Warning> {
+    pub fn warnings(&self, path: &str) -> Vec<Warning> {
         let warnings = [
             self.was_open.then(|| warning::content_before_writing(&path)),
             self.is_partial.then(|| warning::content_unfinished(&path)),
@@ -146,7 +146,7 @@ impl Warns for Synced {
 
 impl Proof {
     /// The path that the proof shows, if the file was moved after its last save. The paths of an encrypted bucket show nothing.
-    pub(crate) fn former_path(&self) -> Option<String> {
+    pub fn former_path(&self) -> Option<String> {
         let transaction = Transaction::from_bytes(&ProofFile::parse(self.proof.as_deref()?).ok()?.bytes).ok()?;
         let (FileOp::Put(put) | FileOp::Accept(put)) = &transaction.file()?.op else { return None };
         let is_plain_file = put.content.file().is_some() && !put.content.is_sealed();
@@ -154,7 +154,7 @@ impl Proof {
     }
 
     /// `path` is `ORIGIN/PATH`.
-    pub(crate) fn all_warnings(&self, path: &str) -> Vec<Warning> {
+    pub fn all_warnings(&self, path: &str) -> Vec<Warning> {
         let on_disk = self.on_disk.map(|difference| match difference {
             Difference::Damaged => "is damaged",
             Difference::Missing => "is missing in the folder",
@@ -211,7 +211,7 @@ impl Warns for Handed {
 }
 
 impl AddressReply {
-    pub(crate) fn warning(&self, machine: &str, address: &str) -> Option<Warning> {
+    pub fn warning(&self, machine: &str, address: &str) -> Option<Warning> {
         self.problem.as_ref().map(|problem| warning::address_silent(&machine, &address, problem))
     }
 }

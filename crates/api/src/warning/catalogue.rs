@@ -7,13 +7,13 @@ use crate::quantity::{count as many, size};
 
 macro_rules! catalogue {
     ($($name:ident($($value:ident: $kind:ty),*) => ($($message:tt)*) $(.$more:ident($($with:tt)*))*;)*) => {
-        $(pub(crate) fn $name($($value: $kind),*) -> Warning {
+        $(pub fn $name($($value: $kind),*) -> Warning {
             let values = values_of(&[$((stringify!($value), &$value)),*]);
             Warning::new(stringify!($name), values, std::fmt::format(format_args!($($message)*)))$(.$more($($with)*))*
         })*
 
         /// One warning of each kind.
-        pub(crate) fn samples() -> Vec<Warning> {
+        pub fn samples() -> Vec<Warning> {
             vec![$($name($(<$kind as Argument>::sample()),*)),*]
         }
     };

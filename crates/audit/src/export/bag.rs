@@ -3,25 +3,24 @@
 use super::Export;
 use super::choice::{Choice, checkpoint_at, expect_hash};
 use super::report::Report;
-use crate::api::{self, ExportRecord, PackageFacts, PackageFile};
-use crate::error::{Error, Kind, Result};
-use crate::features::evidence;
-use crate::features::witnesses::Witnesses;
-use crate::package::exceptions::{Code, Exceptions};
-use crate::package::excerpt::{self, Line};
-use crate::package::names::Namer;
-use crate::package::sink::Sink;
-use crate::package::summary::Summary;
-use crate::package::table::{self, AUDIT_HEAD, FILES_HEAD};
-use crate::package::times::{Statement, Times};
-use crate::package::trail::{Payload, Row, Stored, Trail};
-use crate::package::{self, Format, manifest_line};
-use crate::warning::{self, Warning};
+use crate::evidence;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, ExportRecord, PackageFacts, PackageFile};
+use wizefs_evidence::package::exceptions::{Code, Exceptions};
+use wizefs_evidence::package::excerpt::{self, Line};
+use wizefs_evidence::package::names::Namer;
+use wizefs_evidence::package::sink::Sink;
+use wizefs_evidence::package::summary::Summary;
+use wizefs_evidence::package::table::{self, AUDIT_HEAD, FILES_HEAD};
+use wizefs_evidence::package::times::{Statement, Times};
+use wizefs_evidence::package::trail::{Payload, Row, Stored, Trail};
+use wizefs_evidence::package::{self, Format, manifest_line};
 use wizefs_fs::Verified;
 use wizefs_ledger::{Entry, Transaction, TreePath, TxId};
 
@@ -43,7 +42,7 @@ struct Bag<'a> {
     stated: Exceptions,
 }
 
-pub(super) fn unwritten(error: std::io::Error) -> Error {
+pub fn unwritten(error: std::io::Error) -> Error {
     Error::io(Kind::Failed, "cannot write the package", &error).without_hint()
 }
 
@@ -73,7 +72,7 @@ pub(super) fn write(export: &Export, choice: &Choice, sink: &mut dyn Sink) -> Re
     let unlisted = unlisted(&trail, &export.top.stored_path, &listed)?;
     if trail.facts(&record)?.complete && !unlisted.is_empty() {
         // The last change may be an erased one whose number this node no longer has.
-        if !export.then.moment.may_hide_files && export.then.is_here(&export.node) {
+        if !export.then.moment.may_hide_files && export.then.is_here(&export.exporter.catalog) {
             return Err(Error::new(Kind::Internal, format!("the history and the ledger differ at {}", unlisted[0].0)));
         }
         record.change += 1;
@@ -141,7 +140,7 @@ fn bag_info(PackageFacts { bucket, bytes, files, change, part, .. }: &PackageFac
 
 impl Bag<'_> {
     fn begin(&mut self, name: &str, max_size: u64, mtime_ns: Option<i64>) -> Result<()> {
-        if self.export.node.is_stopping() {
+        if self.export.exporter.runner.is_stopping() {
             return Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
         self.hash = Sha256::new();
@@ -166,7 +165,7 @@ impl Bag<'_> {
     }
 
     fn entry(&self, index: u64) -> Result<(TxId, Transaction)> {
-        match self.export.node.ledger().bare_transaction_at(index)? {
+        match self.export.exporter.ledger.bare_transaction_at(index)? {
             Some(entry) => Ok(entry),
             None => Err(Error::new(Kind::Busy, "an entry was erased during the export").hint("export it again")),
         }
@@ -174,7 +173,7 @@ impl Bag<'_> {
 
     /// The excerpt of the log, and the files that repeat its time stamps for openssl.
     fn excerpt(&mut self) -> Result<()> {
-        let (choice, ledger) = (self.choice, self.export.node.ledger());
+        let (choice, ledger) = (self.choice, &self.export.exporter.ledger);
         let mut statements = Vec::new();
         self.tag(package::LOG, &mut |bag| {
             bag.write(excerpt::FIRST_LINE.as_bytes())?;
@@ -315,7 +314,7 @@ impl Bag<'_> {
     /// Write the tag manifest and what proves it. Returns the transaction of the export, and the warnings.
     fn sign(&mut self, record: &mut ExportRecord) -> Result<(TxId, Vec<Warning>)> {
         let manifest = std::mem::take(&mut self.tags);
-        let stamp = Witnesses::of(&self.export.node).stamp(manifest.as_bytes());
+        let stamp = self.export.exporter.witnesses.stamp(manifest.as_bytes());
         record.sha256 = api::hex(&Sha256::digest(&manifest));
         record.stamp = stamp.as_ref().map(|stamp| api::hex(&Sha256::digest(stamp)));
         let signed = self.export.sign(record, self.choice.sizes.last().copied().unwrap_or_default())?;
@@ -325,7 +324,7 @@ impl Bag<'_> {
                 Error::new(Kind::NotFinal, text).hint("export it when they are back, or export the whole bucket")
             );
         }
-        if evidence::has_second_history(&self.export.node)? && !self.stated.has(Code::SecondHistory) {
+        if evidence::has_second_history(&self.export.exporter.evidence)? && !self.stated.has(Code::SecondHistory) {
             let text = "another history of this log has just become known, and the package must say so";
             return Err(Error::new(Kind::Refused, text).hint("export it again; wizefs status has the details"));
         }
@@ -339,7 +338,7 @@ impl Bag<'_> {
         }
         self.sink.finish().map_err(unwritten)?;
 
-        let unstamped = (record.stamp.is_none() && Witnesses::of(&self.export.node).has_authority())
+        let unstamped = (record.stamp.is_none() && self.export.exporter.witnesses.has_authority())
             .then(warning::package_not_stamped);
         let of_witnesses = signed.warnings.into_iter().chain(self.choice.warnings.iter().cloned());
         // The result says who confirms the last change, and `package_undersigned` who has signed.

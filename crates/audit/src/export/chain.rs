@@ -2,11 +2,10 @@
 
 use super::Export;
 use super::choice::Choice;
-use crate::error::{Error, Result};
-use crate::features::evidence::dates::Signer;
-use crate::features::shards::Shards;
-use crate::package::excerpt::DateKind;
+use crate::evidence::dates::Signer;
 use std::collections::{BTreeMap, HashSet};
+use wizefs_api::error::{Error, Result};
+use wizefs_evidence::package::excerpt::DateKind;
 use wizefs_ledger::{Body, Label, PublicKey};
 
 /// The entries within this many seconds share one date, as they share the statement of a witness.
@@ -15,7 +14,7 @@ const SHARED_SECONDS: u64 = 3600;
 impl Choice {
     /// The first keys of the authors and of the exporter.
     pub(super) fn wallets(&self, export: &Export) -> Result<HashSet<PublicKey>> {
-        let ledger = export.node.ledger();
+        let ledger = &export.exporter.ledger;
         self.authors
             .iter()
             .chain([ledger.own().public()])
@@ -25,9 +24,9 @@ impl Choice {
 
     /// Add the lists of nodes and the rotations of keys that identify the authors and the exporter.
     pub(super) fn add_members(&mut self, export: &Export) -> Result<()> {
-        let ledger = export.node.ledger();
+        let ledger = &export.exporter.ledger;
         let was_staked = !ledger.stake_keys()?.is_empty();
-        if !was_staked && !export.is_alone && Shards::of(&export.node).first_anchors(0)?.is_empty() {
+        if !was_staked && !export.is_alone && export.exporter.shards.first_anchors(0)?.is_empty() {
             return Ok(());
         }
 
@@ -63,17 +62,16 @@ impl Choice {
 
     /// The last change and the last entry get their first dates, and each other entry one from the hour after its first.
     pub(super) fn add_dates(&mut self, export: &Export) -> Result<()> {
-        let node = &*export.node;
         let exact = [self.last_change, self.entries.last().copied().unwrap_or_default()];
         // Signing the package asks the main chain again, and warns if it is away.
-        drop(exact.iter().try_for_each(|index| Shards::of(node).have_anchor(index + 1)));
+        drop(exact.iter().try_for_each(|index| export.exporter.shards.have_anchor(index + 1)));
 
         for kind in DateKind::ALL {
             let mut chosen: BTreeMap<u64, Signer> = BTreeMap::new();
             let mut period_start: Option<u64> = None;
             let mut from: u64 = 0;
             while let Some(index) = self.entries.range(from..).next()
-                && let Some(first) = Signer::first(node, kind, *index)?.into_iter().next()
+                && let Some(first) = Signer::first(&export.exporter.evidence, kind, *index)?.into_iter().next()
             {
                 if period_start.is_some_and(|start| first.second().abs_diff(start) <= SHARED_SECONDS) {
                     chosen.pop_last();
@@ -85,11 +83,15 @@ impl Choice {
             }
 
             for index in exact {
-                chosen.extend(Signer::first(node, kind, index)?.into_iter().map(|signer| (signer.size(), signer)));
+                chosen.extend(
+                    Signer::first(&export.exporter.evidence, kind, index)?
+                        .into_iter()
+                        .map(|signer| (signer.size(), signer)),
+                );
             }
             for (size, signer) in chosen {
                 self.sizes.insert(size);
-                self.dates.entry(size).or_default().push(signer.date(node)?);
+                self.dates.entry(size).or_default().push(signer.date(&export.exporter.ledger)?);
             }
         }
         Ok(())

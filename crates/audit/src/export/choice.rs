@@ -2,23 +2,22 @@
 
 use super::Export;
 use super::part::{Absence, Part, Shown};
-use crate::error::{Error, Kind, Result};
-use crate::features::witnesses::Witnesses;
-use crate::node::chain::notes::{Note, Notes};
-use crate::node::snapshots::Snapshots;
-use crate::notary::Notary;
-use crate::package::excerpt::Date;
-use crate::package::moved::Moved;
-use crate::package::times::{Dated, Judged, Statement};
-use crate::proof_check::{self, Trusted};
-use crate::warning::Warning;
-use crate::who::Records;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::Warning;
+use wizefs_evidence::package::excerpt::Date;
+use wizefs_evidence::package::moved::Moved;
+use wizefs_evidence::package::times::{Dated, Judged, Statement};
+use wizefs_evidence::proof_check::{self, Trusted};
 use wizefs_ledger::{
-    Checkpoint, FileBody, Hash, History, Ledger, LedgerError, Logged, Order, Policy, PublicKey, Standing, Transaction,
+    Checkpoint, FileBody, Hash, Ledger, LedgerError, LogScope, Logged, Order, Policy, PublicKey, Standing, Transaction,
     TreePath,
 };
+use wizefs_storage::chain::attribution::Records;
+use wizefs_storage::chain::notary::Notary;
+use wizefs_storage::notes::Note;
+use wizefs_storage::snapshots::Snapshots;
 
 /// The excerpt of a package.
 #[derive(Default)]
@@ -71,11 +70,11 @@ pub(super) fn visit(
 ) -> Result<()> {
     let mut result = Ok(ControlFlow::Continue(()));
     let visited =
-        export.node.ledger().visit_history(&History::Bucket(export.then.id), order, Some(from), &mut |logged| {
+        export.exporter.ledger.visit_history(&LogScope::Bucket(export.then.id), order, Some(from), &mut |logged| {
             if let Some((logged, transaction)) =
                 logged.as_ref().and_then(|logged| Some((logged, logged.transaction.as_ref()?)))
             {
-                result = if export.node.is_stopping() {
+                result = if export.exporter.runner.is_stopping() {
                     Err(Error::new(Kind::Stopping, "the node is stopping"))
                 } else {
                     each(logged, transaction)
@@ -92,7 +91,7 @@ pub(super) fn change_in<'t>(
     logged: &Logged,
     transaction: &'t Transaction,
 ) -> Result<Option<&'t FileBody>> {
-    let ledger = export.node.ledger();
+    let ledger = &export.exporter.ledger;
     let is_void = match logged.index {
         Some(index) if ledger.nodes().is_some() => export.then.past.is_too_late(ledger, index)?,
         _ => false,
@@ -152,14 +151,14 @@ impl Reader<'_> {
 
         part.skip_from(before);
         while let Some(index) = self.part.as_mut().and_then(Part::next) {
-            self.read_at(export.node.ledger().transaction_at(index)?)?;
+            self.read_at(export.exporter.ledger.transaction_at(index)?)?;
         }
-        self.read_at(export.node.logged(&export.then.id)?.filter(|creation| creation.index < Some(before)))
+        self.read_at(export.exporter.chain.logged(&export.then.id)?.filter(|creation| creation.index < Some(before)))
     }
 
     fn read_at(&mut self, logged: Option<Logged>) -> Result<()> {
         match &logged {
-            _ if self.export.node.is_stopping() => Err(Error::new(Kind::Stopping, "the node is stopping")),
+            _ if self.export.exporter.runner.is_stopping() => Err(Error::new(Kind::Stopping, "the node is stopping")),
             Some(logged @ Logged { transaction: Some(transaction), .. }) => self.read(logged, transaction),
             _ => Ok(()),
         }
@@ -181,7 +180,7 @@ impl Choice {
         choice.add_members(export)?;
         choice.add_dates(export)?;
         choice.add_statements(export)?;
-        choice.sizes.insert(export.node.ledger().size());
+        choice.sizes.insert(export.exporter.ledger.size());
         Ok(choice)
     }
 
@@ -208,7 +207,7 @@ impl Choice {
     fn add_actors(&mut self, export: &Export, logged: &Logged) -> Result<()> {
         /// No record of actors has more bytes.
         const RECORD_BYTES: u64 = 16 * 1024;
-        let record = self.records.of(export.node.attribution(), logged)?;
+        let record = self.records.of(&export.exporter.ledger, logged)?;
         if record.and_then(|record| record.index).is_some_and(|index| self.entries.insert(index)) {
             self.bytes += RECORD_BYTES;
         }
@@ -223,13 +222,13 @@ impl Choice {
 
     /// Count the erased changes after the last one, because a package must not hide them. Returns where the next change is.
     fn count_erased(&mut self, export: &Export) -> Result<u64> {
-        let ledger = export.node.ledger();
+        let ledger = &export.exporter.ledger;
         // Read this first, because it grows with the history.
         let mut last =
             Notary::last_change(ledger, &export.then.id).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?;
         let mut end = u64::MAX;
         if ledger.standing() != Standing::Alone {
-            last = Snapshots::of(&export.node, &export.then.id).last_number()?;
+            last = Snapshots::of(&export.exporter.ledger, &export.then.id).last_number()?;
         }
         visit(export, Order::OldestFirst, export.then.end, &mut |logged, transaction| {
             let Some(next) = change_in(export, logged, transaction)? else { return Ok(ControlFlow::Continue(())) };
@@ -249,7 +248,7 @@ impl Choice {
 
     /// Add the notes that were made before the folder changed again. A part has those that were made in it, while it had its path.
     fn add_notes(&mut self, export: &Export, first_index: Option<u64>, end: u64) -> Result<()> {
-        for note in Notes::of(&export.node).all(export.then.id) {
+        for note in export.exporter.notes.all(export.then.id) {
             let Note { number, logged, record } = note?;
             if logged.index.is_some_and(|index| index < end) {
                 self.note = self.note.max(number);
@@ -266,13 +265,14 @@ impl Choice {
     }
 
     fn add_statements(&mut self, export: &Export) -> Result<()> {
-        let (witnesses, ledger) = (Witnesses::of(&export.node), export.node.ledger());
+        let ledger = &export.exporter.ledger;
         let last = ledger.transaction_at(self.entries.last().copied().unwrap_or_default())?;
         let proof = last.map(|last| ledger.prove(&last.txid)).transpose()?.flatten();
-        self.warnings = witnesses.confirm(&mut proof.map(|proof| proof.to_text()))?.warnings;
+        self.warnings = export.exporter.witnesses.confirm(&mut proof.map(|proof| proof.to_text()))?.warnings;
         let trusted = Trusted::new(Policy::default());
-        for txid in witnesses.first_statements(&self.entries, &self.wallets(export)?)? {
-            let Some(Logged { index: Some(index), transaction: Some(transaction), .. }) = export.node.logged(&txid)?
+        for txid in export.exporter.witnesses.first_statements(&self.entries, &self.wallets(export)?)? {
+            let Some(Logged { index: Some(index), transaction: Some(transaction), .. }) =
+                export.exporter.chain.logged(&txid)?
             else {
                 continue;
             };

@@ -1,23 +1,22 @@
 //! The entries that a package has, and their contents. Each byte is compared with the ledger.
 
 use super::Export;
-use crate::api::VersionsMode;
-use crate::error::{Error, Kind, Result, listed};
-use crate::node::Foreign;
-use crate::node::past::PastFound;
-use crate::node::versions::Versions;
-use crate::package::exceptions::Code;
 use std::ops::ControlFlow;
+use wizefs_api::VersionsMode;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_evidence::package::exceptions::Code;
 use wizefs_fs::Verified;
 use wizefs_fs::sealed::KEY_FILE;
 use wizefs_ledger::{Entry, TreePath};
+use wizefs_storage::files::foreign::Foreign;
+use wizefs_storage::history::PastFound;
 
 const PARTIAL: &str = "--partial exports the rest, and names what is left out";
 
 impl Export {
     /// Visit what the bucket had at that moment, a folder before what is in it.
     pub(super) fn walk(&self, visit: &mut dyn FnMut(&TreePath, &Entry) -> Result<()>) -> Result<()> {
-        let (ledger, top) = (self.node.ledger(), &self.top.stored_path);
+        let (ledger, top) = (&self.exporter.ledger, &self.top.stored_path);
         // `self.top` has the last known content of a file that was open, and not its entry.
         if let Some(entry) = self.then.past.entry(ledger, self.then.end, top)?.filter(|_| self.is_part()) {
             visit(top, &entry)?;
@@ -42,7 +41,7 @@ impl Export {
             let shown = || self.then.opened_path(path).to_string();
             match blake3 {
                 None => open.push(shown()),
-                Some(_) if !self.then.has_content(&self.node, &found(path, entry))? => gone.push(shown()),
+                Some(_) if !self.then.has_content(&self.exporter.history, &found(path, entry))? => gone.push(shown()),
                 Some(_) => {}
             }
             Ok(())
@@ -67,7 +66,7 @@ impl Export {
     }
 
     /// Read all contents. Unless the export may be partial, it is refused if one is damaged.
-    pub(super) fn read_contents(&self) -> Result<()> {
+    pub fn read_contents(&self) -> Result<()> {
         self.walk(&mut |path, entry| match self.has_to_be_there(path, entry).then(|| self.open_whole(path, entry)) {
             Some(Err(error)) => self.leave_out(error).map(drop),
             _ => Ok(()),
@@ -76,7 +75,7 @@ impl Export {
 
     /// Whether a content is left out, because its owner believes it to be deleted.
     fn is_trashed(&self, path: &TreePath) -> bool {
-        !self.has_trash && self.then.documents(&self.node).is_in_trash(path)
+        !self.has_trash && self.then.documents(&self.exporter.ledger).is_in_trash(path)
     }
 
     /// Why the content of a file is left out even of a complete package.
@@ -89,7 +88,7 @@ impl Export {
         self.is_trashed(path).then_some(Code::Trashed)
     }
 
-    pub(super) fn leaves_out_trash(&self) -> Result<bool> {
+    pub fn leaves_out_trash(&self) -> Result<bool> {
         let mut has_one = false;
         self.walk(&mut |path, entry| {
             has_one = has_one || entry.hashed().is_some() && self.is_trashed(path);
@@ -111,22 +110,24 @@ impl Export {
         if self.is_partial {
             self.open_whole(path, entry)
         } else {
-            self.then.open(&self.node, &found(path, entry)).map_err(|error| self.explain(error, path, entry))
+            self.then
+                .open(&self.exporter.history, &found(path, entry))
+                .map_err(|error| self.explain(error, path, entry))
         }
     }
 
     /// The content of a file, from a source that has all of it.
     fn open_whole(&self, path: &TreePath, entry: &Entry) -> Result<Verified> {
         self.then
-            .open_checked(&self.node, &found(path, entry), &mut Verified::check)
+            .open_checked(&self.exporter.history, &found(path, entry), &mut Verified::check)
             .map_err(|error| self.explain(error, path, entry))
     }
 
     /// Without versions, a content is gone when a program writes to its file. That is no damage.
     fn explain(&self, error: Error, path: &TreePath, entry: &Entry) -> Error {
         let path = self.then.opened_path(path);
-        let has_changed = || Foreign::of(&self.node, &self.then.name)?.has_changed_since(&path, entry);
-        let has_versions = Versions::of(&self.node).mode(&self.then.id) != VersionsMode::Off;
+        let has_changed = || Foreign::of(&self.exporter.files, &self.then.name)?.has_changed_since(&path, entry);
+        let has_versions = self.exporter.repositories.mode(&self.then.id) != VersionsMode::Off;
         if error.kind == Kind::Damaged && !has_versions && matches!(has_changed(), Ok(true)) {
             return Error::new(Kind::NotKept, format!("{path} changed during the export, and no versions are kept"));
         }

@@ -5,10 +5,10 @@
 //! its path stays out, and the package says when.
 
 use super::Export;
-use crate::error::{Error, Result};
-use crate::package::moved::Moved;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::{ControlFlow, Range};
+use wizefs_api::error::{Error, Result};
+use wizefs_evidence::package::moved::Moved;
 use wizefs_ledger::{Cause, Entry, EntryNode, FileBody, FileOp, Hash, Leaf, Logged, Put, Transaction, TreePath, TxId};
 
 /// How a package shows a change.
@@ -57,7 +57,7 @@ pub(super) fn above(path: &TreePath) -> impl Iterator<Item = TreePath> + use<> {
 
 impl<'a> Part<'a> {
     pub(super) fn new(export: &'a Export) -> Result<Part<'a>> {
-        let (ledger, past, top) = (export.node.ledger(), &export.then.past, &export.top.stored_path);
+        let (ledger, past, top) = (&export.exporter.ledger, &export.then.past, &export.top.stored_path);
         Ok(Part {
             export,
             top,
@@ -131,7 +131,7 @@ impl<'a> Part<'a> {
 
     /// The operations for a change that takes the part away from its path, or brings it there. An exchange can do both.
     fn step_over_beginning(&mut self, logged: &Logged, change: &FileBody) -> Result<Vec<(TxId, Cause, FileOp)>> {
-        let (ledger, past, top) = (self.export.node.ledger(), &self.export.then.past, self.top);
+        let (ledger, past, top) = (&self.export.exporter.ledger, &self.export.then.past, self.top);
         let index = logged.index.unwrap_or_default();
         let entry_at = |end| past.entry(ledger, end, top).map_err(Error::from);
 
@@ -172,14 +172,14 @@ impl<'a> Part<'a> {
         if self.export.top.entry.is_directory() {
             return Ok(false);
         }
-        let (ledger, past) = (self.export.node.ledger(), &self.export.then.past);
+        let (ledger, past) = (&self.export.exporter.ledger, &self.export.then.past);
         let document_at = |end| past.document(ledger, end, self.top).map_err(Error::from);
         Ok(document_at(index + 1)?.or(document_at(index)?) != self.document)
     }
 
     /// The operations that create what a change has moved to `top`. The contents of a folder that only passes through stay out.
     fn arrivals(&self, index: u64, top: &TreePath, cause: Cause) -> Result<Vec<(TxId, Cause, FileOp)>> {
-        let (ledger, past) = (self.export.node.ledger(), &self.export.then.past);
+        let (ledger, past) = (&self.export.exporter.ledger, &self.export.then.past);
         let first = past.entry(ledger, index + 1, top)?;
         let mut entries = Vec::from_iter(first.map(|entry| (top.clone(), entry)));
         let walked = past.walk(ledger, index + 1, top, &mut |path, entry| {
@@ -207,7 +207,7 @@ impl<'a> Part<'a> {
 
         let mut next = Some(last);
         while let Some(txid) = next {
-            let signed = self.export.node.logged(&txid)?.and_then(|logged| logged.transaction);
+            let signed = self.export.exporter.chain.logged(&txid)?.and_then(|logged| logged.transaction);
             let Some(change) = signed.as_ref().and_then(Transaction::file) else { break };
             next = match &change.op {
                 FileOp::Accept(earlier) if earlier.content == put.content => return Ok((cause, FileOp::Accept(put))),

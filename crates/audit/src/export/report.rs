@@ -2,17 +2,16 @@
 
 use super::Export;
 use super::choice::Choice;
-use crate::api::{self, Actor, Exception, PackageFacts, WitnessKind};
-use crate::features::witnesses::Witnesses;
-use crate::package::exceptions::shortened;
-use crate::package::excerpt::DateKind;
-use crate::package::table::{self, shown, unguarded};
-use crate::package::times::{Dated, Judged, Times};
-use crate::package::trail::{Payload, Row, Trail};
-use crate::package::tree::Entry;
-use crate::proof_check::fingerprint;
-use crate::terminal::{count, short, size};
 use std::collections::{BTreeMap, VecDeque};
+use wizefs_api::quantity::{count, short, size};
+use wizefs_api::{self as api, Actor, Exception, PackageFacts, WitnessKind};
+use wizefs_evidence::package::exceptions::shortened;
+use wizefs_evidence::package::excerpt::DateKind;
+use wizefs_evidence::package::table::{self, shown, unguarded};
+use wizefs_evidence::package::times::{Dated, Judged, Times};
+use wizefs_evidence::package::trail::{Payload, Row, Trail};
+use wizefs_evidence::package::tree::Entry;
+use wizefs_evidence::proof_check::fingerprint;
 use wizefs_ledger::TreePath;
 
 const TEMPLATE: &str = include_str!("report.html");
@@ -151,7 +150,7 @@ impl<'a> Report<'a> {
 
     pub(super) fn to_html(&self, facts: &PackageFacts, choice: &Choice) -> String {
         let part = self.export.shown(&self.export.top.stored_path);
-        let by = crate::who::describe(&wizefs_fs::Actors::current());
+        let by = wizefs_storage::chain::attribution::describe(&wizefs_fs::Actors::current());
         let text_if = |applies: bool, text: String| if applies { text } else { String::new() };
         let texts = [
             ("folder", if facts.part { format!("{}/{part}", facts.bucket) } else { facts.bucket.clone() }),
@@ -178,7 +177,7 @@ impl<'a> Report<'a> {
         let marked_up = [
             ("exceptions", exceptions(&facts.exceptions)),
             ("witnesses", witnesses(choice)),
-            ("openssl", text_if(Witnesses::of(&self.export.node).has_authority(), OPENSSL.to_owned())),
+            ("openssl", text_if(self.export.exporter.witnesses.has_authority(), OPENSSL.to_owned())),
             ("history", self.history()),
             ("rows", self.files.concat()),
         ];

@@ -3,21 +3,20 @@
 //! The second way makes no checkpoint, because one with an additional entry would be a signed fork of the log.
 
 use super::{Export, is_agreed};
-use crate::api::{self, EXPORT_KEY, ExportRecord};
-use crate::error::{Error, Kind, Result};
-use crate::features::evidence::{self, Anchor};
-use crate::features::witnesses::Witnesses;
-use crate::node::cluster::Cluster;
-use crate::package::{GROWTH, PROOF, SIGNATURE};
-use crate::proof_check::dated_part;
-use crate::warning::{self, Warning};
+use crate::evidence::{self, Anchor};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, EXPORT_KEY, ExportRecord};
+use wizefs_evidence::package::{GROWTH, PROOF, SIGNATURE};
+use wizefs_evidence::proof_check::dated_part;
 use wizefs_ledger::transaction::Version;
 use wizefs_ledger::{
     Authored, Body, Checkpoint, ConsistencyFile, Draft, Envelope, Pair, Policy, Signature, Statement, Transaction,
     Trust, TxId,
 };
+use wizefs_storage::chain::consensus::Consensus;
 
 /// The files that end a package.
 pub(super) struct Signed {
@@ -39,8 +38,8 @@ impl Export {
 
         if !self.is_alone {
             let draft = Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair.clone()) };
-            let txid = self.node.state_all(vec![draft])?.pop().unwrap_or_default();
-            if is_agreed(&self.node, self.node.seal())? {
+            let txid = self.exporter.chain.state_all(vec![draft])?.pop().unwrap_or_default();
+            if is_agreed(&self.exporter.ledger, self.exporter.chain.seal())? {
                 return self.prove(txid, size);
             }
         }
@@ -55,7 +54,7 @@ impl Export {
 
     /// The record as a transaction. No wallet reaches its sequence number, so nobody can add it to the log.
     fn unlogged(&self, pair: Pair) -> Result<Vec<u8>> {
-        let ledger = self.node.ledger();
+        let ledger = &self.exporter.ledger;
         let wallet = ledger.final_signer()?;
         let envelope = Envelope::Authored(Authored {
             author: *wallet.public(),
@@ -69,15 +68,15 @@ impl Export {
     }
 
     fn prove(&self, txid: TxId, size: u64) -> Result<Signed> {
-        let ledger = self.node.ledger();
+        let ledger = &self.exporter.ledger;
         let mut proof = ledger.prove(&txid)?.ok_or_else(not_final)?;
-        proof.checkpoint = Cluster::of(&self.node).cosigned(&proof.checkpoint);
+        proof.checkpoint = self.exporter.agreement.cosigned(&proof.checkpoint);
         let mut proof = proof.to_text();
-        let mut warnings = evidence::finish(&self.node, &mut [&mut proof], Anchor::Newest)?.warnings;
+        let mut warnings = evidence::finish(&self.exporter.evidence, &mut [&mut proof], Anchor::Newest)?.warnings;
 
         let note = dated_part(&proof).ok_or_else(not_final)?.checkpoint;
         // The witnesses have warned of settings that cannot be read.
-        if let Ok(Ok(policy)) = Witnesses::of(&self.node).policy().map(|text| Policy::parse(&text))
+        if let Ok(Ok(policy)) = self.exporter.witnesses.policy().map(|text| Policy::parse(&text))
             && matches!(policy.judge(&note), Ok(Trust::TooFewWitnesses(_)))
         {
             warnings.push(warning::package_undersigned());

@@ -4,21 +4,20 @@ use super::Export;
 use super::choice::{Choice, change_in, visit};
 use super::contents::found;
 use super::part::above;
-use crate::api::NoteRecord;
-use crate::error::Result;
-use crate::features::evidence;
-use crate::name::bucket_path;
-use crate::node::Foreign;
-use crate::node::chain::notes::Notes;
-use crate::node::past::databases::journals_of;
-use crate::node::snapshots::Snapshots;
-use crate::package::exceptions::{Code, Exceptions};
-use crate::package::table;
-use crate::warning::{self, Warning};
+use crate::evidence;
 use std::collections::{BTreeSet, HashSet};
 use std::ops::ControlFlow;
+use wizefs_api::NoteRecord;
+use wizefs_api::error::Result;
+use wizefs_api::name::bucket_path;
+use wizefs_api::warning::{self, Warning};
+use wizefs_evidence::package::exceptions::{Code, Exceptions};
+use wizefs_evidence::package::table;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Evidence, FileOp, Order, TreePath};
+use wizefs_storage::files::foreign::Foreign;
+use wizefs_storage::history::databases::journals_of;
+use wizefs_storage::snapshots::Snapshots;
 
 /// What has happened to the exported folder after its moment.
 #[derive(Default)]
@@ -41,17 +40,17 @@ impl Export {
     }
 
     /// The paths at which the folder differs from the ledger, and whether this machine could compare all of it.
-    pub(super) fn differences(&self) -> (BTreeSet<BucketPath>, bool) {
-        if !self.then.is_here(&self.node) {
+    pub fn differences(&self) -> (BTreeSet<BucketPath>, bool) {
+        if !self.then.is_here(&self.exporter.catalog) {
             return (BTreeSet::new(), false);
         }
         let name = &self.then.name;
         let top = self.then.opened_path(&self.top.stored_path);
-        let findings = self.node.findings(name).below(&top);
+        let findings = self.exporter.buckets.findings(name).below(&top);
         let known: Vec<BucketPath> =
             findings.iter().filter_map(|finding| bucket_path(&finding.path.bytes()).ok()).collect();
 
-        match Foreign::of(&self.node, name).and_then(|foreign| foreign.differences(&top, &known)) {
+        match Foreign::of(&self.exporter.files, name).and_then(|foreign| foreign.differences(&top, &known)) {
             Ok(paths) => (BTreeSet::from_iter(paths), true),
             // The package states that the comparison has failed.
             Err(_) => (BTreeSet::from_iter(known), false),
@@ -80,15 +79,15 @@ impl Export {
 
         let (differences, is_compared) = self.differences();
         // After a recovery, the home may be no member any more.
-        let bucket = self.node.ledger().bucket_named(self.then.name.as_str())?;
-        let is_home = bucket.is_some_and(|bucket| bucket.record.owner == *self.node.ledger().own().public());
+        let bucket = self.exporter.ledger.bucket_named(self.then.name.as_str())?;
+        let is_home = bucket.is_some_and(|bucket| bucket.record.owner == *self.exporter.ledger.own().public());
         stated.flag(Code::NotCompared, !is_compared || !is_home);
         if is_compared {
-            stated.count(Code::Differs, self.node.findings(&self.then.name).unnamed().iter().sum());
+            stated.count(Code::Differs, self.exporter.buckets.findings(&self.then.name).unnamed().iter().sum());
         }
         for path in differences {
             // A package of the past names no later file.
-            let is_named = self.is_present || self.then.find(&self.node, &path)?.is_some();
+            let is_named = self.is_present || self.then.find(&self.exporter.ledger, &path)?.is_some();
             stated.add(Code::Differs, 1, is_named.then(|| table::shown(path.as_bytes())));
         }
         Ok(stated)
@@ -100,14 +99,14 @@ impl Export {
     }
 
     fn pending_notes(&self) -> u64 {
-        let pending = self.node.ledger().pending_from(0);
+        let pending = self.exporter.ledger.pending_from(0);
         let notes = pending.iter().filter_map(|(_, _, transaction)| NoteRecord::key_parts(&transaction.pair()?.key));
         notes.filter(|(bucket, _)| *bucket == self.then.id).count() as u64
     }
 
     /// Count what a part leaves out: the changes and notes of other entries that had its path, and the notes on folders above it.
     fn around_part(&self, choice: &Choice) -> Result<u64> {
-        let ledger = self.node.ledger();
+        let ledger = &self.exporter.ledger;
         let top = &self.top.stored_path;
         let parents: HashSet<TreePath> = above(top).skip(1).collect();
         let near = self.then.past.transactions_near(ledger, top)?;
@@ -124,7 +123,7 @@ impl Export {
         }
 
         let mut count = changes.difference(&choice.changes).count() as u64;
-        for note in Notes::of(&self.node).all(self.then.id) {
+        for note in self.exporter.notes.all(self.then.id) {
             let note = note?;
             let is_shown = note.logged.index.is_some_and(|index| choice.entries.contains(&index));
             let Some(record) = note.record.filter(|_| !is_shown) else { continue };
@@ -162,7 +161,7 @@ impl Export {
             Ok(ControlFlow::Continue(()))
         })?;
 
-        for note in Notes::of(&self.node).all(self.then.id) {
+        for note in self.exporter.notes.all(self.then.id) {
             let note = note?;
             if note.number <= choice.note {
                 break;
@@ -189,11 +188,11 @@ impl Export {
 
     /// The path that today's entry had at that moment, if that is another one.
     fn other_path(&self) -> Result<Option<BucketPath>> {
-        self.then.other_path(&self.node, &self.then.opened_path(&self.top.stored_path))
+        self.then.other_path(&self.exporter.ledger, &self.then.opened_path(&self.top.stored_path))
     }
 
     fn state_bucket(&self, stated: &mut Exceptions) -> Result<()> {
-        let ledger = self.node.ledger();
+        let ledger = &self.exporter.ledger;
         for lifetime in ledger.buckets_ever_named(self.then.name.as_str())? {
             stated.flag(Code::Deleted, lifetime.id == self.then.id && lifetime.deleted.is_some());
         }
@@ -205,16 +204,16 @@ impl Export {
             // A pattern can name a path outside a part.
             stated.add(Code::Exclusions, 1, (!self.is_part()).then_some(item));
         }
-        stated.flag(Code::SecondHistory, evidence::has_second_history(&self.node)?);
+        stated.flag(Code::SecondHistory, evidence::has_second_history(&self.exporter.evidence)?);
 
-        let has_snapshots = Snapshots::of(&self.node, &self.then.id).latest()?.is_some();
+        let has_snapshots = Snapshots::of(&self.exporter.ledger, &self.then.id).latest()?.is_some();
         stated.flag(Code::NotSnapshot, has_snapshots && !self.then.moment.has_existed && !self.then.moment.is_earlier);
 
         // The numbers in a whole history show its erasures.
         let erased = self.then.past.last_erased(ledger, u64::MAX)?;
         stated.flag(Code::Erasures, erased.is_some_and(|index| self.is_part() || index >= self.then.end));
         if self.is_part() {
-            for note in Notes::of(&self.node).all(self.then.id) {
+            for note in self.exporter.notes.all(self.then.id) {
                 stated.flag(Code::Erasures, note?.record.is_none());
             }
         }
@@ -225,7 +224,7 @@ impl Export {
         self.walk(&mut |path, entry| {
             let Some(leaf) = entry.leaf() else { return Ok(()) };
             let is_partial =
-                leaf.evidence == Evidence::Stat && self.then.is_partial(&self.node, &found(path, entry))?;
+                leaf.evidence == Evidence::Stat && self.then.is_partial(&self.exporter.ledger, &found(path, entry))?;
             if is_partial || (*path == self.top.stored_path && self.lacks_journal()?) {
                 stated.list(Code::Unfinished, [self.shown(path)]);
             }
@@ -241,7 +240,7 @@ impl Export {
         let path = self.then.opened_path(&self.top.stored_path);
         for journal in journals_of(&path).filter(|_| !self.top.entry.is_directory()) {
             // The longer name may be invalid.
-            if self.then.stored_path(&journal).is_ok() && self.then.find(&self.node, &journal)?.is_some() {
+            if self.then.stored_path(&journal).is_ok() && self.then.find(&self.exporter.ledger, &journal)?.is_some() {
                 return Ok(true);
             }
         }

@@ -6,22 +6,20 @@
 use super::uplink::{LastAnchor, Session, TIMEOUT, Uplink, passed_on};
 use super::wire::{Position, Proven, Question};
 use super::{Shards, own_origin};
-use crate::api;
-use crate::clock::{HOUR, age, timestamp};
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::Offsite;
-use crate::node::chain::changes::{changes_since, first_change_since};
-use crate::node::chain::second_history;
-use crate::node::cluster::Cluster;
-use crate::node::{Node, Role};
-use crate::offsite::notes;
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::runner::{ONLY, Pace, Worker, only_if};
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
+use wizefs_api as api;
+use wizefs_api::clock::{HOUR, age, timestamp};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::problem::{Action, Code, Problem};
 use wizefs_ledger::Space;
 use wizefs_ledger::shard::{ProvenAnchor, ShardOp, ShardStatement};
+use wizefs_runner::{ONLY, Pace, Worker, only_if};
+use wizefs_storage::chain::changes::{changes_since, first_change_since};
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::chain::second_history;
+use wizefs_storage::run_mode::RunMode;
+use wizefs_stores::notes;
 
 /// A change is anchored after this time, together with all that has followed it. A failed round is repeated after it, too.
 const DELAY: Duration = Duration::from_secs(60);
@@ -50,14 +48,14 @@ impl From<ProvenAnchor> for LastAnchor {
 }
 
 /// Anchors the changes that have waited for a minute.
-pub(in crate::features) static ANCHORER: Worker<Node> = Worker {
+pub static ANCHORER: Worker<Shards> = Worker {
     name: "anchors",
     pace: Pace::every(Duration::from_secs(5)),
     backoff: |_| DELAY..=DELAY,
-    due: |node, _| Ok(only_if(Uplink::of(Shards::of(node))?.is_some())),
-    run: |node, _| Shards::of(node).anchor_older(DELAY, TIMEOUT),
+    due: |shards, _| Ok(only_if(Uplink::of(shards)?.is_some())),
+    run: |shards, _| shards.anchor_older(DELAY, TIMEOUT),
     problem: |_, error| failed(error),
-    finish: Some(|node| Shards::of(node).last_round()),
+    finish: Some(|shards| shards.last_round()),
 };
 
 fn failed(error: &Error) -> Problem {
@@ -65,17 +63,17 @@ fn failed(error: &Error) -> Problem {
     Problem::solved_by(Action::Anchor, Code::ANCHOR_FAILED, "", message).advising(error.hint.as_deref())
 }
 
-impl Shards<'_> {
+impl Shards {
     /// Add this shard to a status, and return its problems.
-    pub(in crate::features) fn inspect(&self, status: &mut api::Status) -> Result<Vec<Problem>> {
+    pub fn inspect(&self, status: &mut api::Status) -> Result<Vec<Problem>> {
         status.shard = self.status()?;
         let Some(shard) = &status.shard else { return Ok(Vec::new()) };
-        let waits_since = first_change_since(self.node.ledger(), shard.transactions)?;
+        let waits_since = first_change_since(&self.ledger, shard.transactions)?;
         let mut found = Vec::new();
 
         if let Some(error) = shard.problem.clone() {
             found.push(failed(&api::ErrorBody { error }.into()));
-        } else if let Some(since_us) = waits_since.filter(|since| age(self.node.runner().now_us(), *since) > HOUR) {
+        } else if let Some(since_us) = waits_since.filter(|since| age(self.runner.now_us(), *since) > HOUR) {
             let message = format!("the changes since {} are not anchored", timestamp(since_us));
             found.push(Problem::solved_by(Action::Anchor, Code::ANCHOR_FAILED, "", message));
         }
@@ -89,7 +87,7 @@ impl Shards<'_> {
 
     /// Anchor the last changes before a node ends.
     fn last_round(&self) {
-        if self.node.role() != Role::Command
+        if self.run_mode != RunMode::Command
             && let Err(error) = self.anchor_older(Duration::ZERO, LAST_TIMEOUT)
         {
             tracing::warn!(%error, "the last changes are not anchored");
@@ -97,9 +95,9 @@ impl Shards<'_> {
     }
 
     fn anchor_older(&self, age: Duration, timeout: Duration) -> Result<()> {
-        let ledger = self.node.ledger();
+        let ledger = &self.ledger;
         // Without room, the answer could not be stored.
-        let Some(uplink) = Uplink::of(*self)?.filter(|_| ledger.space() == Space::Ample) else { return Ok(()) };
+        let Some(uplink) = Uplink::of(self)?.filter(|_| ledger.space() == Space::Ample) else { return Ok(()) };
         let is_young = |time_us: u64| u128::from(api::now_us().abs_diff(time_us)) < age.as_micros();
         let is_met = |size: u64| Ok(first_change_since(ledger, size)?.is_none_or(is_young));
         let contact = uplink.contact()?;
@@ -109,19 +107,19 @@ impl Shards<'_> {
         }
 
         // The list of problems reports a failed upload.
-        drop(Offsite::of(self.node).secure_log());
+        drop(self.offsite.secure_log());
         let until = Instant::now() + timeout;
         uplink.anchor(Goal { is_met: &is_met, may_restart: false, until })?;
         uplink.renew_handovers(until)
     }
 
     /// Anchor everything that is final here.
-    pub(super) fn sync(&self) -> Result<api::ShardStatus> {
+    pub fn sync(&self) -> Result<api::ShardStatus> {
         let uplink = self.uplink()?;
         // The route uploads again with the anchor, and reports a failure.
-        drop(Offsite::of(self.node).secure_log());
+        drop(self.offsite.secure_log());
         uplink.anchor_all(false)?;
-        self.node.runner().report(&ANCHORER, ONLY, Ok(()));
+        self.runner.report(ANCHORER.name, ONLY, Ok(()));
         uplink.status()
     }
 }
@@ -130,7 +128,7 @@ impl Uplink<'_> {
     pub(super) fn status(&self) -> Result<api::ShardStatus> {
         let contact = self.contact()?;
         let last = contact.last.unwrap_or_default();
-        let changes = changes_since(self.node.ledger(), last.size)?;
+        let changes = changes_since(&self.shards.ledger, last.size)?;
         Ok(api::ShardStatus {
             v: api::V,
             name: self.name.to_string(),
@@ -149,7 +147,7 @@ impl Uplink<'_> {
     /// Anchor all changes that are final now. The main chain is asked also if there are none, because another copy may have
     /// taken the place of this one.
     pub(super) fn anchor_all(&self, may_restart: bool) -> Result<()> {
-        let (ledger, until) = (self.node.ledger(), Instant::now() + TIMEOUT);
+        let (ledger, until) = (&self.shards.ledger, Instant::now() + TIMEOUT);
         let wanted = ledger.size();
         let is_met = |size: u64| Ok(size >= wanted || first_change_since(ledger, size)?.is_none());
         self.anchor(Goal { is_met: &is_met, may_restart, until })?;
@@ -158,7 +156,7 @@ impl Uplink<'_> {
 
     /// Reach a goal, and keep the result for `status`.
     pub(super) fn anchor(&self, goal: Goal<'_>) -> Result<()> {
-        let Some(mut offered) = self.state.anchoring.try_lock_until(goal.until) else {
+        let Some(mut offered) = self.shards.anchoring.try_lock_until(goal.until) else {
             return Err(passed_on(&self.host, &Error::new(Kind::Unreachable, "an earlier anchor still waits for it")));
         };
         let done = self.exchange(goal.until, |session| self.extend(session, goal, &mut offered));
@@ -170,7 +168,7 @@ impl Uplink<'_> {
 
     /// Continue the last anchor, whichever machine of this shard has offered it.
     fn extend(&self, session: &mut Session, goal: Goal<'_>, offered: &mut Option<Instant>) -> Result<LastAnchor> {
-        let (ledger, mut refusal) = (self.node.ledger(), self.unproven());
+        let (ledger, mut refusal) = (&self.shards.ledger, self.unproven());
         for _ in 0..TRIES {
             let at = session.position()?;
             let (restarts, old) = match self.continues(&at)? {
@@ -199,19 +197,19 @@ impl Uplink<'_> {
     /// The statement that anchors this log after its first `old` entries.
     fn next_anchor(&self, at: &Position, restarts: u32, old: u64) -> Result<ShardStatement> {
         let voters = at.voters.as_ref().and_then(|voters| voters.parse().ok());
-        let anchor = self.node.ledger().anchor(restarts, old, voters)?;
+        let anchor = self.shards.ledger.anchor(restarts, old, voters)?;
         // The main chain refuses a rescued log that lacks an anchored block.
-        Offsite::of(self.node).secure_briefly();
-        Offsite::of(self.node).expect_not_replaced()?;
+        self.shards.offsite.secure_briefly();
+        self.shards.offsite.expect_not_replaced()?;
         Ok(ShardStatement::new(self.name.clone(), ShardOp::Anchor(anchor)))
     }
 
     /// Under stake, the anchor of a new block. It shows that this machine is still a member, because a removed one keeps the link key.
     pub(super) fn fresh_anchor(&self, at: &Position) -> Result<Option<ShardStatement>> {
-        if at.voters.is_none() || !Cluster::of(self.node).is_staked() {
+        if at.voters.is_none() || !self.shards.members.is_staked() {
             return Ok(None);
         }
-        Cluster::of(self.node).order_block()?;
+        self.shards.chain.order_block()?;
         self.next_anchor(at, at.restarts, at.size).map(Some)
     }
 
@@ -221,10 +219,10 @@ impl Uplink<'_> {
             let error = Error::new(Kind::Refused, format!("{} has ended the shard {}", self.host, self.name));
             return Err(error.hint("to return, join with a new invitation; to stay alone: wizefs leave --shard"));
         }
-        if at.size > self.node.ledger().size() {
-            Cluster::of(self.node).have_newest()?;
+        if at.size > self.shards.ledger.size() {
+            self.shards.agreement.have_newest()?;
         }
-        let root = self.node.ledger().log_root(at.size)?;
+        let root = self.shards.ledger.log_root(at.size)?;
         Ok(at.size == 0 || root.is_some_and(|root| root.to_string() == at.root))
     }
 
@@ -238,29 +236,29 @@ impl Uplink<'_> {
     fn keep(&self, proven: &Proven, restarts: u32, size: u64) -> Result<ProvenAnchor> {
         let is_wanted = |anchor: &ProvenAnchor| anchor.restarts == restarts && anchor.checkpoint.size >= size;
         let anchor = self.anchor_in(proven).filter(is_wanted).ok_or_else(|| self.unproven())?;
-        if anchor.checkpoint.size > self.node.ledger().size() {
-            Cluster::of(self.node).have_newest()?;
+        if anchor.checkpoint.size > self.shards.ledger.size() {
+            self.shards.agreement.have_newest()?;
         }
 
         let is_of_this_log = self.is_of_this_log(&anchor)?;
         if !is_of_this_log || restarts > 0 {
-            second_history::note(self.node)?;
+            second_history::note(&self.shards.chain)?;
         }
         if !is_of_this_log {
             return Err(self.diverged(&anchor));
         }
         let row = (self.row(ROWS, &anchor.checkpoint.size.to_be_bytes()), serde_json::to_vec(proven).ok());
-        notes::write_backed_up(self.node.root(), self.node.ledger(), row).map_err(Error::from).map(|()| anchor)
+        notes::write_backed_up(&self.shards.root, &self.shards.ledger, row).map_err(Error::from).map(|()| anchor)
     }
 
     /// `None` unless the main chain has signed it, and it is about this shard.
     fn anchor_in(&self, proven: &Proven) -> Option<ProvenAnchor> {
         let anchor = self.proven(&proven.proof).ok().and_then(|_| ProvenAnchor::parse(&proven.proof))?;
-        (anchor.shard == self.name && anchor.checkpoint.origin == own_origin(self.node)).then_some(anchor)
+        (anchor.shard == self.name && anchor.checkpoint.origin == own_origin(&self.shards.ledger)).then_some(anchor)
     }
 
     fn is_of_this_log(&self, anchor: &ProvenAnchor) -> Result<bool> {
-        Ok(self.node.ledger().log_root(anchor.checkpoint.size)? == Some(anchor.checkpoint.root))
+        Ok(self.shards.ledger.log_root(anchor.checkpoint.size)? == Some(anchor.checkpoint.root))
     }
 
     fn diverged(&self, anchor: &ProvenAnchor) -> Error {
@@ -276,7 +274,7 @@ impl Uplink<'_> {
     /// The first anchor that this machine keeps with at least this size, and the size of the anchor before it.
     pub(super) fn stored(&self, size: u64) -> Result<Option<(ProvenAnchor, u64)>> {
         let (prefix, from, mut found) = (self.row(ROWS, &[]), self.row(ROWS, &size.to_be_bytes()), None::<Proven>);
-        let scanned = self.node.ledger().local_scan_from(&prefix, &from, &mut |_, row| {
+        let scanned = self.shards.ledger.local_scan_from(&prefix, &from, &mut |_, row| {
             found = serde_json::from_slice(row).ok();
             ControlFlow::Break(())
         });

@@ -3,13 +3,13 @@
 use super::Shards;
 use super::uplink::{TIMEOUT, Uplink};
 use super::wire::{MAX_ADDRESSES, MAX_HANDOVERS, Paid, Question};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::wallets;
-use crate::warning::{self, Warning};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::time::Instant;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::{self, Warning};
+use wizefs_datadir::wallets;
 use wizefs_ledger::checkpoint::origin;
 use wizefs_ledger::shard::{CoinProof, Coins};
 use wizefs_ledger::{AddressHash, Handover, Transaction};
@@ -17,12 +17,12 @@ use wizefs_ledger::{AddressHash, Handover, Transaction};
 /// The rows of the old keys about which the main chain has decided.
 const ROWS: &str = "handover";
 
-impl Shards<'_> {
+impl Shards {
     /// The wallets here, with their coins on the main chain.
-    pub(super) fn wallets(&self) -> Result<api::Wallets> {
-        let (uplink, ledger, until) = (self.uplink()?, self.node.ledger(), Instant::now() + TIMEOUT);
+    pub fn wallets(&self) -> Result<api::Wallets> {
+        let (uplink, ledger, until) = (self.uplink()?, &self.ledger, Instant::now() + TIMEOUT);
         uplink.renew_handovers(until)?;
-        let mut wallets = self.node.wallets()?;
+        let mut wallets = self.wallets.wallets()?;
         let of_wallet =
             |wallet: &api::Wallet| wallet.address.parse().map_or(Ok(Vec::new()), |first| ledger.addresses(&first));
         let addresses = wallets.iter().map(of_wallet).collect::<Result<Vec<_>, _>>()?;
@@ -38,7 +38,7 @@ impl Shards<'_> {
     }
 
     /// Have the main chain prepare a transfer. Whoever signs it checks the rest.
-    pub(super) fn draft(&self, request: api::TransferRequest) -> Result<api::TransferBytes> {
+    pub fn draft(&self, request: api::TransferRequest) -> Result<api::TransferBytes> {
         let (uplink, until) = (self.uplink()?, Instant::now() + TIMEOUT);
         uplink.renew_handovers(until)?;
         let question = Question::Draft { from: request.from, to: request.to, amount: request.amount };
@@ -52,7 +52,7 @@ impl Shards<'_> {
     }
 
     /// Hand a signed transfer to the main chain. It is final when this returns.
-    pub(super) fn transfer(&self, signed: api::TransferBytes) -> Result<api::Sent> {
+    pub fn transfer(&self, signed: api::TransferBytes) -> Result<api::Sent> {
         let bytes =
             STANDARD.decode(&signed.bytes).map_err(|_| Error::new(Kind::Usage, "the bytes are not in base64"))?;
         let (uplink, txid, question) =
@@ -76,9 +76,9 @@ impl Shards<'_> {
     }
 
     /// Tell the main chain about new keys, if this chain has one. Returns a warning if that fails.
-    pub(crate) fn pass_handovers(&self) -> Option<Warning> {
+    pub fn pass_handovers(&self) -> Option<Warning> {
         let passed =
-            Uplink::of(*self).and_then(|it| it.map_or(Ok(()), |it| it.pass_handovers(Instant::now() + TIMEOUT)));
+            Uplink::of(self).and_then(|it| it.map_or(Ok(()), |it| it.pass_handovers(Instant::now() + TIMEOUT)));
         passed.err().map(|error| warning::old_key_spends(&error))
     }
 }
@@ -86,8 +86,8 @@ impl Shards<'_> {
 impl Uplink<'_> {
     /// The final handovers of the wallets here. Those of one wallet are in order.
     fn handovers(&self) -> Result<Vec<Handover>> {
-        let (ledger, mut all) = (self.node.ledger(), Vec::new());
-        for kept in wallets::list(self.node.root())? {
+        let (ledger, mut all) = (&self.shards.ledger, Vec::new());
+        for kept in wallets::list(&self.shards.root)? {
             let own = ledger.final_key(&kept.file.public()).and_then(|key| ledger.handovers(&key))?;
             let new: Vec<Handover> = own.into_iter().filter(|handover| !all.contains(handover)).collect();
             all.extend(new);
@@ -99,7 +99,7 @@ impl Uplink<'_> {
     pub(super) fn unpassed(&self) -> Result<Vec<Handover>> {
         let mut unpassed = Vec::new();
         for handover in self.handovers()? {
-            let row = self.node.ledger().local(&self.row(ROWS, &handover.old.0))?;
+            let row = self.shards.ledger.local(&self.row(ROWS, &handover.old.0))?;
             unpassed.extend(row.is_none().then_some(handover));
         }
         Ok(unpassed)
@@ -115,7 +115,7 @@ impl Uplink<'_> {
             passed.retain(|handover| recorded.iter().all(|it| it.old != handover.old));
         }
         for forgotten in passed {
-            self.node.ledger().write_local(&[(self.row(ROWS, &forgotten.old.0), None)])?;
+            self.shards.ledger.write_local(&[(self.row(ROWS, &forgotten.old.0), None)])?;
         }
         self.pass_handovers(until)
     }
@@ -126,7 +126,7 @@ impl Uplink<'_> {
             let addresses: Vec<AddressHash> = some.iter().map(|handover| handover.old.address()).collect();
             let recorded = self.coins(&addresses, some, until)?.handovers;
             let rows: Vec<_> = recorded.iter().map(|it| (self.row(ROWS, &it.old.0), Some(Vec::new()))).collect();
-            self.node.ledger().write_local(&rows)?;
+            self.shards.ledger.write_local(&rows)?;
             if let Some(other) = recorded.iter().find(|handover| !some.contains(handover)) {
                 let text =
                     format!("somebody else has given the wallet {} a new key on the main chain", other.old.address());

@@ -1,7 +1,7 @@
 //! Makes the list of shards from the statements about them.
 
-use crate::api::{self, ShardLine, ShownBucket};
 use std::collections::BTreeMap;
+use wizefs_api::{self as api, ShardLine, ShownBucket};
 use wizefs_ledger::shard::{Shard, ShardOp, ShardStatement};
 use wizefs_ledger::{Body, Checkpoint, Transaction, TxId};
 

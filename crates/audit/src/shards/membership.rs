@@ -2,27 +2,25 @@
 
 use super::uplink::{MAX_PEERS, Membership, TIMEOUT, Uplink, origin_in, passed_on};
 use super::wire::{Accepted, Application, JOIN_ROUTE, Peer, Position};
-use super::{MainChain, Shards, name_of};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, escape};
-use crate::node::cluster::Cluster;
-use crate::node::copies::Copies;
-use crate::node::own_name;
-use crate::node::stake::Requests;
-use crate::peer::{Call, Expected, Invitation};
-use crate::web::web_url;
+use super::{Shards, name_of};
 use std::time::{Duration, Instant};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, escape};
 use wizefs_ledger::shard::ShardStatement;
 use wizefs_ledger::stake::{Request, records};
 use wizefs_ledger::{Draft, Label, Pair, Policy, Statement};
+use wizefs_peer::{Call, Expected, Invitation};
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::members::own_name;
+use wizefs_web::web_url;
 
 /// How long the inviting node may take. It may wait for its own majority twice.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
 
-impl Shards<'_> {
+impl Shards {
     /// Become a shard of the inviting chain, and anchor the whole log. After an interruption, the same request continues.
-    pub(super) fn join(&self, request: &api::JoinMain) -> Result<api::ShardStatus> {
+    pub fn join(&self, request: &api::JoinMain) -> Result<api::ShardStatus> {
         let invitation: Invitation =
             request.invitation.parse().map_err(|text: String| Error::new(Kind::Usage, text))?;
         if !invitation.is_for_shard {
@@ -30,13 +28,13 @@ impl Shards<'_> {
                 Error::new(Kind::Usage, "this invitation is for a machine of the same history, and not for a shard");
             return Err(error.hint("wizefs invite --shard prints the other kind"));
         }
-        let _changing = self.state.changing.lock();
-        Cluster::of(self.node).ready_to_decide()?;
-        if MainChain::of(self.node).has_shards()? {
+        let _changing = self.changing.lock();
+        self.agreement.ready_to_decide()?;
+        if self.main_chain.has_shards()? {
             let error = Error::new(Kind::Refused, "this history has shards, so it cannot become one");
             return Err(error.hint("wizefs shards lists them"));
         }
-        let before = Uplink::membership(self.node)?;
+        let before = Uplink::membership(&self.ledger)?;
         let membership = self.apply(request, &invitation, before.as_ref())?;
         if before.as_ref() != Some(&membership) {
             self.record(serde_json::to_vec(&membership).ok(), "; then run the same line here again")?;
@@ -55,12 +53,12 @@ impl Shards<'_> {
         invitation: &Invitation,
         before: Option<&Membership>,
     ) -> Result<Membership> {
-        let ledger = self.node.ledger();
+        let ledger = &self.ledger;
         let name = request.name.as_deref().or(before.map(|before| before.name.as_str()));
         let application = Application {
             secret: invitation.secret,
             name: name.map_or_else(|| Ok(own_name()), name_of)?.to_string(),
-            key: Cluster::of(self.node).proof_key()?,
+            key: self.agreement.proof_key()?,
             wallet: ledger.own().address().to_string(),
             main: before.map(|before| origin_in(&before.key).to_owned()),
             again: request.again,
@@ -89,16 +87,16 @@ impl Shards<'_> {
         let too_long = || Error::new(Kind::Refused, "the main chain has sent too many addresses");
         let pairs = Pair::setting(records::MAIN, value.as_deref()).map_err(|_| too_long())?;
         let [pair] = <[Pair; 1]>::try_from(pairs).map_err(|_| too_long())?;
-        if self.node.ledger().is_staked() {
-            return Requests::of(self.node).make_instead(Request::Value(pair), then);
+        if self.ledger.is_staked() {
+            return self.requests.make_instead(Request::Value(pair), then);
         }
-        self.node.record_and_seal(vec![Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) }])
+        self.chain.record_and_seal(vec![Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) }])
     }
 
     /// End the anchoring of this chain. It does not need the main chain for that.
-    pub(super) fn leave(&self) -> Result<api::Warned<api::LeftShard>> {
-        let _changing = self.state.changing.lock();
-        Cluster::of(self.node).ready_to_decide()?;
+    pub fn leave(&self) -> Result<api::Warned<api::LeftShard>> {
+        let _changing = self.changing.lock();
+        self.agreement.ready_to_decide()?;
         let uplink = self.uplink()?;
         let Uplink { host, name, origin, .. } = &uplink;
         let there = format!("on {host}: wizefs leave --shard {name}");
@@ -107,24 +105,24 @@ impl Shards<'_> {
             at if at.has_ended => Ok(()),
             at => {
                 let next = (origin.as_str(), name.clone(), uplink.next_counter(&at)?);
-                uplink.state_proven(session, &ShardStatement::end(&self.node.ledger().link_key(), next))
+                uplink.state_proven(session, &ShardStatement::end(&self.ledger.link_key(), next))
             }
         });
         let why = told.err().map(|error| format!("{host} still lists {name}: {error}. To end that, run {there}"));
-        let warning = why.map(|text| crate::warning::shard_still_listed(&text));
+        let warning = why.map(|text| wizefs_api::warning::shard_still_listed(&text));
         Ok(api::Warned::new(api::LeftShard { v: api::V, name: name.to_string(), own: true }, warning))
     }
 
     /// Put these buckets into the list of the main chain, in place of those that it had.
-    pub(super) fn show(&self, request: &api::ShowBuckets) -> Result<api::ShardList> {
+    pub fn show(&self, request: &api::ShowBuckets) -> Result<api::ShardList> {
         let uplink = self.uplink()?;
         let address = |text: &str| {
             web_url(text.trim()).ok_or_else(|| Error::new(Kind::Usage, format!("{text:?} is no web address")))
         };
         let url = request.url.as_deref().map(address).transpose()?.map(String::from).unwrap_or_default();
-        let known = |name: &BucketName| Copies::of(self.node).known(name).map(|it| (it.record.name, it.id));
+        let known = |name: &BucketName| self.readers.known(name).map(|it| (it.record.name, it.id));
         let buckets = request.buckets.iter().map(known).collect::<Result<Vec<_>>>()?;
-        let link = self.node.ledger().link_key();
+        let link = self.ledger.link_key();
         let statement = |counter| {
             ShardStatement::show(&link, (&uplink.origin, uplink.name.clone(), counter), url.clone(), buckets.clone())
         };

@@ -6,33 +6,33 @@ use super::Shards;
 use super::anchors::{Goal, ROWS};
 use super::uplink::{TIMEOUT, Uplink};
 use super::wire::Proven;
-use crate::error::{Error, Kind, Result};
-use crate::node::cluster::Cluster;
-use crate::offsite::notes::MAIN_CHAIN;
-use crate::proof_check::dated_part;
-use crate::warning::{self, Warning};
 use std::ops::ControlFlow;
 use std::time::Instant;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::{self, Warning};
+use wizefs_evidence::proof_check::dated_part;
 use wizefs_ledger::shard::ProvenAnchor;
 use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Checkpoint, ConsistencyFile, ProofFile};
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_stores::notes::MAIN_CHAIN;
 
 fn size_of(note: &str) -> Result<u64> {
     Ok(Checkpoint::unchecked(note).map_err(|e| Error::new(Kind::LedgerDamaged, e.to_string()))?.size)
 }
 
-impl Shards<'_> {
+impl Shards {
     /// Add an anchor to a proof and its state proof, or to one alone. They have one checkpoint. With `newest`, no earlier checkpoint is
     /// taken while the main chain answers. If there is no anchor, they stay as they are, and this returns a warning.
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(in crate::features) fn anchor_proofs<'t>(
+    pub(crate) fn anchor_proofs<'t>(
         &self,
         texts: impl IntoIterator<Item = &'t mut String>,
         newest: bool,
     ) -> Result<Option<Warning>> {
-        let Some(uplink) = Uplink::with_newest_key(*self)? else { return Ok(None) };
+        let Some(uplink) = Uplink::with_newest_key(self)? else { return Ok(None) };
         let texts: Vec<_> = texts.into_iter().filter_map(|text| Some((dated_part(text)?, text))).collect();
         let Some((last, _)) = texts.iter().max_by_key(|(dated, _)| dated.index) else { return Ok(None) };
         let (needed, own) = (last.index + 1, size_of(&last.checkpoint)?);
@@ -48,23 +48,23 @@ impl Shards<'_> {
         for (dated, text) in texts {
             let start = text.strip_suffix(&dated.to_text()).map(str::len);
             let start = start.ok_or_else(|| Error::new(Kind::Internal, "a proof does not end with its checkpoint"))?;
-            let path = self.node.ledger().inclusion_proof(dated.index, size)?.path;
+            let path = self.ledger.inclusion_proof(dated.index, size)?.path;
             text.replace_range(start.., &ProofFile { path, checkpoint: note.clone(), ..dated }.to_text());
         }
         Ok(None)
     }
 
     /// Make sure that this machine has the first anchor with at least this size, if it is a shard.
-    pub(in crate::features) fn have_anchor(&self, size: u64) -> Result<()> {
-        match Uplink::with_newest_key(*self)? {
+    pub(crate) fn have_anchor(&self, size: u64) -> Result<()> {
+        match Uplink::with_newest_key(self)? {
             Some(uplink) => uplink.first_anchor(size, Instant::now() + TIMEOUT).map(drop),
             None => Ok(()),
         }
     }
 
     /// The first stored anchor with at least this size, of each main chain that this log has ever had, oldest first.
-    pub(in crate::features) fn first_anchors(&self, size: u64) -> Result<Vec<ProvenAnchor>> {
-        let ledger = self.node.ledger();
+    pub(crate) fn first_anchors(&self, size: u64) -> Result<Vec<ProvenAnchor>> {
+        let ledger = &self.ledger;
         let first_row = |prefix: &[u8], from: &[u8]| {
             let mut first: Option<(Vec<u8>, Vec<u8>)> = None;
             let scanned = ledger.local_scan_from(prefix, from, &mut |key, value| {
@@ -78,7 +78,7 @@ impl Shards<'_> {
         let mut from = MAIN_CHAIN.as_bytes().to_vec();
         while let Some((key, _)) = first_row(MAIN_CHAIN.as_bytes(), &from)? {
             // All origins have the same length, and '0' follows '/'.
-            let chain = &key[..key.len().min(MAIN_CHAIN.len() + super::own_origin(self.node).len())];
+            let chain = &key[..key.len().min(MAIN_CHAIN.len() + super::own_origin(&self.ledger).len())];
             from = [chain, b"0"].concat();
 
             let rows = [chain, b"/", ROWS.as_bytes(), b"/"].concat();
@@ -95,8 +95,8 @@ impl Shards<'_> {
     }
 
     /// As [`Shards::anchor_proofs`], for the proof that this log has only grown.
-    pub(in crate::features) fn anchor_growth(&self, text: &mut String) -> Result<Option<Warning>> {
-        let (Some(uplink), Ok(growth)) = (Uplink::with_newest_key(*self)?, ConsistencyFile::parse(text)) else {
+    pub(crate) fn anchor_growth(&self, text: &mut String) -> Result<Option<Warning>> {
+        let (Some(uplink), Ok(growth)) = (Uplink::with_newest_key(self)?, ConsistencyFile::parse(text)) else {
             return Ok(None);
         };
         let own = size_of(&growth.checkpoint)?;
@@ -104,7 +104,7 @@ impl Shards<'_> {
             Ok(note) => note,
             Err(error) => return Ok(Some(warning::proof_not_anchored(&error))),
         };
-        let path = self.node.ledger().consistency_proof(growth.old, size_of(&checkpoint)?)?.path;
+        let path = self.ledger.consistency_proof(growth.old, size_of(&checkpoint)?)?.path;
         *text = ConsistencyFile { path, checkpoint, ..growth }.to_text();
         Ok(None)
     }
@@ -120,17 +120,17 @@ impl Uplink<'_> {
         })?;
         let note = self.note_of(&first)?;
         // The shard's own stake key refuses a checkpoint from before its switch.
-        if self.node.ledger().is_staked() && !StakeKey::is_claimed_in(&note) {
+        if self.shards.ledger.is_staked() && !StakeKey::is_claimed_in(&note) {
             return self.note_of(&self.first_anchor(own, until)?);
         }
         Ok(note)
     }
 
     fn note_of(&self, anchor: &ProvenAnchor) -> Result<String> {
-        let note = self.node.ledger().note_at(anchor.checkpoint.size)?;
+        let note = self.shards.ledger.note_at(anchor.checkpoint.size)?;
         let note =
             note.ok_or_else(|| Error::new(Kind::Failed, "no block ends where the main chain has anchored this log"))?;
-        Ok(Cluster::of(self.node).cosigned(&note) + &anchor.to_line())
+        Ok(self.shards.agreement.cosigned(&note) + &anchor.to_line())
     }
 
     /// The first anchor with at least this size. It is made if there is none. If the main chain is away, a later one will do.

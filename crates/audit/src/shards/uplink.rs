@@ -1,22 +1,21 @@
 //! The way from a shard to its main chain. No node of that chain is believed: each answer that counts has a proof.
 
 use super::wire::{About, Peer, Position, Proven, ProvenList, Question, Reply, route_of};
-use super::{Shards, State, listing, name_of};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::escape;
-use crate::node::Node;
-use crate::offsite::notes::{self, MAIN_CHAIN};
-use crate::peer::{Call, Expected};
+use super::{Shards, listing, name_of};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::escape;
 use wizefs_ledger::shard::ShardStatement;
 use wizefs_ledger::stake::{StakeKey, records};
-use wizefs_ledger::{Body, Label, Policy, ProofFile, Standing, Transaction, Trust};
+use wizefs_ledger::{Body, Label, Ledger, Policy, ProofFile, Standing, Transaction, Trust};
+use wizefs_peer::{Call, Expected};
+use wizefs_stores::notes::{self, MAIN_CHAIN};
 
 /// For how long a command asks further nodes of the main chain.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
@@ -60,8 +59,8 @@ pub(super) struct LastAnchor {
 
 /// This chain as a shard.
 pub(super) struct Uplink<'a> {
-    pub(super) node: &'a Node,
-    pub(super) state: &'a State,
+    pub(super) shards: &'a Shards,
+
     pub(super) name: Label,
     pub(super) host: String,
     /// The name of the main chain's log.
@@ -113,17 +112,17 @@ impl Session {
 
 impl<'a> Uplink<'a> {
     /// What the chain says about its main chain. A machine that has left the chain speaks for it no more.
-    pub(super) fn membership(node: &Node) -> Result<Option<Membership>> {
-        let stored = node.ledger().value(records::MAIN)?;
-        let stored = stored.filter(|_| node.ledger().standing() != Standing::Gone);
+    pub(super) fn membership(ledger: &Ledger) -> Result<Option<Membership>> {
+        let stored = ledger.value(records::MAIN)?;
+        let stored = stored.filter(|_| ledger.standing() != Standing::Gone);
         Ok(stored.and_then(|stored| serde_json::from_slice(&stored.value).ok()))
     }
 
     /// `None` unless this chain is a shard.
-    pub(super) fn of(shards: Shards<'a>) -> Result<Option<Uplink<'a>>> {
-        let Some(Membership { name, host, key, peers }) = Uplink::membership(shards.node)? else { return Ok(None) };
-        let (Shards { node, state }, origin) = (shards, origin_in(&key).to_owned());
-        let mut uplink = Uplink { node, state, name: name_of(&name)?, host, origin, key, peers };
+    pub(super) fn of(shards: &'a Shards) -> Result<Option<Uplink<'a>>> {
+        let Some(Membership { name, host, key, peers }) = Uplink::membership(&shards.ledger)? else { return Ok(None) };
+        let origin = origin_in(&key).to_owned();
+        let mut uplink = Uplink { shards, name: name_of(&name)?, host, origin, key, peers };
         let contact = uplink.contact()?;
         let learned: Vec<Peer> = contact.peers.into_iter().filter(|peer| !uplink.peers.contains(peer)).collect();
         uplink.peers.extend(learned);
@@ -140,7 +139,7 @@ impl<'a> Uplink<'a> {
     }
 
     /// As [`Uplink::of`], after [`Uplink::confirm_key`]. If the main chain is away, its last known key stays.
-    pub(super) fn with_newest_key(shards: Shards<'a>) -> Result<Option<Uplink<'a>>> {
+    pub(super) fn with_newest_key(shards: &'a Shards) -> Result<Option<Uplink<'a>>> {
         if let Some(Err(error)) = Uplink::of(shards)?.map(|uplink| uplink.confirm_key()) {
             tracing::debug!(%error, "the key of the main chain is not confirmed");
         }
@@ -153,12 +152,12 @@ impl<'a> Uplink<'a> {
     }
 
     pub(super) fn contact(&self) -> Result<Contact> {
-        let row = self.node.ledger().local(&self.row("contact", &[]))?;
+        let row = self.shards.ledger.local(&self.row("contact", &[]))?;
         Ok(row.and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default())
     }
 
     pub(super) fn note(&self, change: impl FnOnce(&mut Contact)) -> Result<()> {
-        let _noting = self.state.noting.lock();
+        let _noting = self.shards.noting.lock();
         let before = self.contact()?;
         let mut contact = before.clone();
         change(&mut contact);
@@ -166,19 +165,19 @@ impl<'a> Uplink<'a> {
             return Ok(());
         }
         let row = (self.row("contact", &[]), serde_json::to_vec(&contact).ok());
-        Ok(notes::write_backed_up(self.node.root(), self.node.ledger(), row)?)
+        Ok(notes::write_backed_up(&self.shards.root, &self.shards.ledger, row)?)
     }
 
     /// Do `work` with one node after the other, until it succeeds. A refusal says more than a node that is away.
     pub(super) fn exchange<T>(&self, until: Instant, mut work: impl FnMut(&mut Session) -> Result<T>) -> Result<T> {
-        let (first, count) = (self.state.first_peer.load(Ordering::Relaxed), self.peers.len());
+        let (first, count) = (self.shards.first_peer.load(Ordering::Relaxed), self.peers.len());
         let mut failure: Option<Error> = None;
         for turn in (0..count).take_while(|_| Instant::now() < until) {
             let at = (first + turn) % count;
             let left = until.saturating_duration_since(Instant::now());
             let limit = if turn + 1 == count { left } else { left.min(NODE_TIMEOUT) };
             let done = self.open(&self.peers[at], limit).and_then(|mut it| Ok((work(&mut it)?, it.about)));
-            self.state.first_peer.store(at + usize::from(done.is_err()), Ordering::Relaxed);
+            self.shards.first_peer.store(at + usize::from(done.is_err()), Ordering::Relaxed);
             match done {
                 Ok((value, about)) => {
                     about.into_iter().for_each(|about| self.learn(about));
@@ -192,7 +191,7 @@ impl<'a> Uplink<'a> {
 
     fn open(&self, peer: &Peer, patience: Duration) -> Result<Session> {
         let expected = Expected::Key(api::unhex(&peer.key).unwrap_or_default());
-        let call = Call::open(&peer.address, self.node.ledger().link_key(), expected, patience);
+        let call = Call::open(&peer.address, self.shards.ledger.link_key(), expected, patience);
         let call = call.map_err(|error| passed_on(&self.host, &error))?;
         Ok(Session { call, route: route_of(self.name.as_str()), host: self.host.clone(), about: None })
     }

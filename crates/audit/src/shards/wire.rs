@@ -5,22 +5,22 @@
 use serde::{Deserialize, Serialize};
 
 /// Where an invited chain asks to become a shard.
-pub(crate) const JOIN_ROUTE: &str = "/peer/shard/join";
+pub const JOIN_ROUTE: &str = "/peer/shard/join";
 /// The most bytes of a question. The longest one has an anchor.
-pub(crate) const MAX_QUESTION: usize = 128 << 10;
+pub const MAX_QUESTION: usize = 128 << 10;
 /// The most addresses in one question for coins.
 pub(super) const MAX_ADDRESSES: usize = 1024;
 /// The most handovers in one question for coins.
 pub(super) const MAX_HANDOVERS: usize = 8;
 
 /// Where the shard with this name asks its questions.
-pub(crate) fn route_of(name: &str) -> String {
+pub fn route_of(name: &str) -> String {
     format!("/peer/shard/of/{name}")
 }
 
 /// The request of an invited chain. It connects with its link key.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Application {
+pub struct Application {
     pub(super) secret: [u8; 16],
     pub(super) name: String,
     /// The verifier key of its log, or its stake key.
@@ -35,7 +35,7 @@ pub(crate) struct Application {
 
 /// The answer to an [`Application`].
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Accepted {
+pub struct Accepted {
     /// A chain that was admitted before has its earlier name.
     pub(super) name: String,
     /// The name of the inviting node.
@@ -64,31 +64,31 @@ pub(super) struct Peer {
 /// Bytes are in base64.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "ask", rename_all = "kebab-case")]
-pub(crate) enum Question {
-    /// Gets a [`Position`].
+pub enum Question {
+    /// Gets a `Position`.
     Position,
-    /// Record an anchor, a show or an end. Gets a [`Proven`].
+    /// Record an anchor, a show or an end. Gets a `Proven`.
     State {
         statement: String,
         /// A shard under stake sends a new anchor with each show and end.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         anchor: Option<String>,
     },
-    /// Gets the first anchor with at least this size, as a [`Proven`].
+    /// Gets the first anchor with at least this size, as a `Proven`.
     Anchor { restarts: u32, size: u64 },
-    /// Gets a [`ProvenList`].
+    /// Gets a `ProvenList`.
     List,
     /// Record these handovers. Gets the text of a proof of the coins of these addresses.
     Coins { addresses: Vec<String>, handovers: Vec<String> },
     /// Gets the bytes of an unsigned transfer.
     Draft { from: String, to: String, amount: u64 },
-    /// Record a transfer. Gets a [`Paid`].
+    /// Record a transfer. Gets a `Paid`.
     Transfer { bytes: String },
 }
 
 impl Question {
     /// Whether its answer needs only a few rows.
-    pub(crate) fn is_cheap(&self) -> bool {
+    pub fn is_cheap(&self) -> bool {
         matches!(self, Question::Position | Question::Anchor { .. })
     }
 
@@ -99,7 +99,7 @@ impl Question {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Reply<T> {
+pub struct Reply<T> {
     pub(super) about: About,
     pub(super) answer: T,
 }

@@ -1,22 +1,21 @@
 //! Asks one witness to confirm a checkpoint, and checks its answer.
 
 use super::{Witnesses, checked_url, login_head};
-use crate::api;
-use crate::config::file::Witness;
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::Offsite;
-use crate::node::chain::second_history;
-use crate::node::cluster::Cluster;
-use crate::time_stamp::{self, Fault, MAX_REPLY, Nonce, Roots, Stamp};
-use crate::web::{WebClient, cause};
 use reqwest::{Method, StatusCode, header};
 use ring::rand::SystemRandom;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use url::Url;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::config::file::Witness;
+use wizefs_evidence::time_stamp::{self, Fault, MAX_REPLY, Nonce, Roots, Stamp};
 use wizefs_ledger::proof::Cosigner;
 use wizefs_ledger::{Checkpoint, ConsistencyFile, Policy};
+use wizefs_storage::chain::consensus::Consensus;
+use wizefs_storage::chain::second_history;
+use wizefs_web::{WebClient, cause};
 
 /// What this node knows of its requests to a witness. It is a private row, so that `status` has it after a restart.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -52,7 +51,7 @@ pub(super) struct Answer {
 
 /// One request, which may need two exchanges.
 pub(super) struct Request<'a> {
-    witnesses: Witnesses<'a>,
+    witnesses: &'a Witnesses,
     witness: &'a Witness,
     url: Url,
     web: WebClient,
@@ -81,24 +80,24 @@ impl Contact {
     }
 }
 
-impl Witnesses<'_> {
+impl Witnesses {
     pub(super) fn contact(&self, name: &str) -> Result<Contact> {
-        let stored = self.node.ledger().local(&row(name))?;
+        let stored = self.ledger.local(&row(name))?;
         Ok(stored.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
     }
 
     pub(super) fn save_contact(&self, name: &str, contact: &Contact) -> Result<()> {
         if contact.knows_of_fork() {
-            second_history::note(self.node)?;
+            second_history::note(&self.chain)?;
         }
-        Ok(self.node.ledger().write_local(&[(row(name), serde_json::to_vec(contact).ok())])?)
+        Ok(self.ledger.write_local(&[(row(name), serde_json::to_vec(contact).ok())])?)
     }
 
     /// Get a statement about a signed checkpoint, and record it if `is_wanted`. A failure of either is noted for `status`.
     pub(super) fn ask(&self, witness: &Witness, note: &str, is_wanted: bool, timeout: Duration) -> Answer {
         let unasked = |error: Error| Answer { statement: Err(error.clone()), noted: Err(error) };
         let deadline = Instant::now() + timeout;
-        let lock = Arc::clone(self.state.asking.lock().entry(witness.name.clone()).or_default());
+        let lock = Arc::clone(self.asking.lock().entry(witness.name.clone()).or_default());
         let Some(_one_at_a_time) = lock.try_lock_until(deadline) else {
             return unasked(Error::new(Kind::Busy, "it has not answered another request yet"));
         };
@@ -110,7 +109,7 @@ impl Witnesses<'_> {
         let statement = self.request(witness, deadline).and_then(|request| {
             match witness.key.as_deref().and_then(Cosigner::parse) {
                 Some(cosigner) => {
-                    Offsite::of(self.node).expect_not_replaced()?;
+                    self.offsite.expect_not_replaced()?;
                     request.cosignature(&cosigner, (&checkpoint, note), &mut contact.seen)
                 }
                 None => request.stamp(checkpoint.text().as_bytes()),
@@ -128,11 +127,11 @@ impl Witnesses<'_> {
     pub(super) fn request<'r>(&'r self, witness: &'r Witness, deadline: Instant) -> Result<Request<'r>> {
         let url = checked_url(witness)?;
         let web = WebClient::proxied(&url, deadline.saturating_duration_since(Instant::now()))?;
-        Ok(Request { witnesses: *self, witness, url, web, deadline, is_stoppable: !self.node.is_stopping() })
+        Ok(Request { witnesses: self, witness, url, web, deadline, is_stoppable: !self.runner.is_stopping() })
     }
 
     fn note_outcome(&self, name: &str, contact: Contact, outcome: Result<()>) -> Result<()> {
-        self.node.runner().report(&super::ASKER, name, outcome.clone());
+        self.runner.report(super::ASKER.name, name, outcome.clone());
         let failure = outcome.err().map(|error| {
             let count = contact.failure.as_ref().map_or(1, |failure| failure.count.saturating_add(1));
             Failure {
@@ -171,7 +170,7 @@ impl Request<'_> {
             }
             Ok((reply.status(), body))
         };
-        let mut stopping = self.witnesses.node.stopping();
+        let mut stopping = self.witnesses.runner.stopping();
         self.web.block_on(async {
             tokio::select! {
                 reply = exchange => reply,
@@ -237,7 +236,7 @@ impl Request<'_> {
                 reply = self.add_checkpoint(note, checkpoint.size, *seen)?;
             }
         }
-        let ledger = self.witnesses.node.ledger();
+        let ledger = &self.witnesses.ledger;
         let fork = || {
             let text = format!("it has seen {seen} entries that this history does not continue. Was it restored?");
             Error::new(Kind::Precondition, text)
@@ -271,12 +270,13 @@ impl Request<'_> {
 
     /// Another node of this chain may have shown a longer log to the same cosigner.
     fn is_beyond_log(&self, size: u64) -> bool {
-        let node = self.witnesses.node;
-        size > node.ledger().size() && Cluster::of(node).have_newest().is_ok() && size > node.ledger().size()
+        size > self.witnesses.ledger.size()
+            && self.witnesses.agreement.have_newest().is_ok()
+            && size > self.witnesses.ledger.size()
     }
 
     fn add_checkpoint(&self, note: &str, size: u64, old: u64) -> Result<(StatusCode, Vec<u8>)> {
-        let proof = self.witnesses.node.ledger().consistency_proof(old, size)?;
+        let proof = self.witnesses.ledger.consistency_proof(old, size)?;
         // The signature of the log comes first. Some cosigners refuse a request with many more.
         let checkpoint = note.split_inclusive('\n').take(5).collect();
         let mut url = self.url.clone();
@@ -291,7 +291,7 @@ impl Request<'_> {
 
 /// Call `work` for all items at the same time, so that a silent witness delays no other.
 pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
-    crate::parallel::map(items.len(), items, |item| {
+    wizefs_runner::parallel::map(items.len(), items, |item| {
         // A record of the client would be a change that the witness has not confirmed.
         let _nobody = wizefs_fs::Actors::default().act();
         work(item)

@@ -1,42 +1,41 @@
 //! The logs of others that this node cosigns. Each has a file in `ROOT/witnessed`, which is synced before a cosignature leaves.
 
-use super::{Witnesses, usage};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::Mail;
-use crate::{config, root};
+use super::Witnesses;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::io::ErrorKind;
 use std::path::PathBuf;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::{config, root};
 use wizefs_ledger::checkpoint::cosigner_key;
-use wizefs_ledger::{Checkpoint, LogKey, Vkey};
+use wizefs_ledger::{Checkpoint, LogKey};
 
 /// Where others ask this node, below its public address.
-pub(super) const PATH: &str = "/.well-known/wizefs/witness";
-const FORMAT: u32 = 1;
+pub const PATH: &str = "/.well-known/wizefs/witness";
+pub const FORMAT: u32 = 1;
 
 /// The file of one log.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Log {
-    version: u32,
+pub struct Log {
+    pub version: u32,
     /// The contact, or the origin.
-    name: String,
+    pub name: String,
     /// The verifier key of the log.
-    pub(super) log: String,
-    url: String,
+    pub log: String,
+    pub url: String,
     /// The key name of the cosignatures.
-    pub(super) cosigner: String,
+    pub cosigner: String,
     /// It makes the key of the cosignatures another one at each beginning, so that no key ever signs two histories.
-    beginning: u64,
+    pub beginning: u64,
     /// An ended log keeps its file for the same reason.
-    pub(super) is_ended: bool,
+    pub is_ended: bool,
     /// The last checkpoint that was cosigned, with the signatures of its log and of this node.
-    pub(super) checkpoint: Option<String>,
+    pub checkpoint: Option<String>,
 }
 
 /// The name of a log in files and addresses.
-pub(super) fn id_of(origin: &str) -> String {
+pub fn id_of(origin: &str) -> String {
     api::hex(&Sha256::digest(origin))
 }
 
@@ -49,9 +48,9 @@ impl Log {
     }
 }
 
-impl Witnesses<'_> {
+impl Witnesses {
     fn folder(&self) -> PathBuf {
-        self.node.root().path().join("witnessed")
+        self.root.path().join("witnessed")
     }
 
     fn log_path(&self, id: &str) -> PathBuf {
@@ -62,7 +61,7 @@ impl Witnesses<'_> {
         self.folder().join(format!("{id}.conflict"))
     }
 
-    pub(super) fn log(&self, id: &str) -> Result<Option<Log>> {
+    pub fn log(&self, id: &str) -> Result<Option<Log>> {
         let path = self.log_path(id);
         // An older copy of the file would let the same key sign a second history.
         let unreadable = |problem: &str| {
@@ -77,14 +76,14 @@ impl Witnesses<'_> {
         }
     }
 
-    pub(super) fn save_log(&self, id: &str, log: &Log) -> Result<()> {
+    pub fn save_log(&self, id: &str, log: &Log) -> Result<()> {
         let text = serde_json::to_string_pretty(log).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
         config::save(&self.log_path(id), format!("{text}\n").as_bytes(), 0o600)
     }
 
     /// The nodes of a chain share the key of their log, so a witness has its own.
     fn key_path(&self) -> PathBuf {
-        self.node.root().wallets().join("witness.key")
+        self.root.wallets().join("witness.key")
     }
 
     pub(super) fn key_for(&self, log: &Log) -> Result<LogKey> {
@@ -92,9 +91,9 @@ impl Witnesses<'_> {
         Ok(key.derived(&format!("witness {} {}", log.log, log.beginning)))
     }
 
-    fn make_folder_and_key(&self) -> Result<()> {
+    pub fn make_folder_and_key(&self) -> Result<()> {
         root::make_folder(&self.folder(), 0o700)?;
-        let synced = std::fs::File::open(self.node.root().path()).and_then(|root| root.sync_all());
+        let synced = std::fs::File::open(self.root.path()).and_then(|root| root.sync_all());
         synced.map_err(|e| Error::io(Kind::ConfigSave, "cannot sync the root folder", &e))?;
         if self.key_path().exists() {
             return Ok(());
@@ -104,7 +103,7 @@ impl Witnesses<'_> {
             .map_err(|e| Error::new(Kind::ConfigSave, e.to_string()))
     }
 
-    fn describe(&self, id: &str, log: Log) -> Result<api::WitnessedLog> {
+    pub fn describe(&self, id: &str, log: Log) -> Result<api::WitnessedLog> {
         Ok(api::WitnessedLog {
             v: api::V,
             key: cosigner_key(&log.cosigner, &self.key_for(&log)?.public()),
@@ -116,7 +115,7 @@ impl Witnesses<'_> {
         })
     }
 
-    pub(super) fn logs(&self) -> Result<Vec<api::WitnessedLog>> {
+    pub fn logs(&self) -> Result<Vec<api::WitnessedLog>> {
         let mut logs = Vec::new();
         for entry in std::fs::read_dir(self.folder()).into_iter().flatten().flatten() {
             if let Some(id) = entry.file_name().to_str().and_then(|name| name.strip_suffix(".json"))
@@ -129,56 +128,8 @@ impl Witnesses<'_> {
         Ok(logs)
     }
 
-    /// The name and the key of the log that the user means.
-    fn log_of(&self, who: &str) -> Result<(String, Vkey)> {
-        let (name, key) = match self.logs().unwrap_or_default().into_iter().find(|log| log.name == who) {
-            _ if who.contains('+') => (None, who.to_owned()),
-            Some(known) => (Some(who), known.log),
-            None => (Some(who), Mail::of(self.node).log_of_contact(who)?),
-        };
-        let key = Vkey::parse(&key).ok_or_else(|| usage("this is not the verifier key of a log"))?;
-        if key.name == self.origin() {
-            return Err(usage("this is your own log, and only somebody else can be its witness"));
-        }
-        Ok((name.unwrap_or(&key.name).to_owned(), key))
-    }
-
-    /// Begin or end to cosign a log.
-    pub(super) fn witness_for(&self, request: &api::WitnessFor) -> Result<api::WitnessedLog> {
-        let (name, key) = self.log_of(request.who.trim())?;
-        let id = id_of(&key.name);
-        let _cosigning = self.state.cosigning.lock();
-        let known = if request.again { None } else { self.log(&id)? };
-        let address =
-            || Ok::<_, Error>(format!("{}{PATH}", Mail::of(self.node).public_address(request.at.as_deref())?));
-        let log = match known {
-            Some(log) if log.log != key.to_string() => {
-                let error = Error::new(Kind::Refused, format!("the log of {name} had another key before"));
-                return Err(error.hint("if its owner confirms the new key, add --again"));
-            }
-            Some(log) if request.at.is_none() => Log { is_ended: request.end, ..log },
-            Some(log) => Log { is_ended: request.end, url: address()?, ..log },
-            None if request.end => {
-                return Err(Error::new(Kind::NotFound, format!("this node is not a witness for {name}")));
-            }
-            None => {
-                let earlier = self.log(&id).ok().flatten().filter(|_| request.at.is_none());
-                let url = earlier.map_or_else(address, |log| Ok(log.url))?;
-                let cosigner = url.split_once("://").map_or(&*url, |(_, rest)| rest).to_owned();
-                let (log, beginning) = (key.to_string(), api::now_us());
-                Log { version: FORMAT, name, log, url, cosigner, beginning, is_ended: false, checkpoint: None }
-            }
-        };
-        self.make_folder_and_key()?;
-        if request.again {
-            self.put_conflict_aside(&id)?;
-        }
-        self.save_log(&id, &log)?;
-        self.describe(&id, log)
-    }
-
     /// The evidence of a second history outlasts a new beginning.
-    fn put_conflict_aside(&self, id: &str) -> Result<()> {
+    pub fn put_conflict_aside(&self, id: &str) -> Result<()> {
         let path = self.conflict_path(id);
         match std::fs::rename(&path, path.with_added_extension(api::now_us().to_string())) {
             Err(e) if e.kind() != ErrorKind::NotFound => {

@@ -1,11 +1,10 @@
 //! The problems of witnesses, and of the logs that this node cosigns.
 
 use super::Witnesses;
-use crate::api::Status;
-use crate::clock::{HOUR, MINUTE, age};
-use crate::error::Result;
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
+use wizefs_api::Status;
+use wizefs_api::clock::{HOUR, MINUTE, age};
+use wizefs_api::error::Result;
+use wizefs_api::problem::{Action, Code, Problem};
 
 pub(super) fn failed(name: &str, why: &str, hint: Option<&str>) -> Problem {
     let message = match name {
@@ -15,9 +14,9 @@ pub(super) fn failed(name: &str, why: &str, hint: Option<&str>) -> Problem {
     Problem::solved_by(Action::AskWitnesses, Code::WITNESS_FAILED, name, message).advising(hint)
 }
 
-impl Witnesses<'_> {
+impl Witnesses {
     /// Add the witnesses to a status, and return their problems.
-    pub(in crate::features) fn inspect(&self, status: &mut Status) -> Result<Vec<Problem>> {
+    pub fn inspect(&self, status: &mut Status) -> Result<Vec<Problem>> {
         status.witnesses = self.standings()?;
         let mut found = Vec::new();
 
@@ -27,7 +26,7 @@ impl Witnesses<'_> {
             }
         }
 
-        let now_us = self.node.runner().now_us();
+        let now_us = self.runner.now_us();
         let overdue = self.chosen(|every, _, changes, failure| {
             failure.is_none() && changes.count > 0 && age(now_us, changes.since_us) > every * MINUTE + HOUR
         })?;

@@ -3,12 +3,12 @@
 use super::Witnesses;
 use super::ask::at_once;
 use super::records::Record;
-use crate::api;
-use crate::config::file::Witness;
-use crate::error::{Error, Kind, Result};
-use crate::proof_check::dated_part;
-use crate::warning::{self, Warning};
 use std::time::{Duration, Instant};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::{self, Warning};
+use wizefs_datadir::config::file::Witness;
+use wizefs_evidence::proof_check::dated_part;
 use wizefs_ledger::Checkpoint;
 use wizefs_ledger::proof::TimeLine;
 
@@ -19,23 +19,20 @@ const MAX_LINES: usize = 4;
 
 /// What the witnesses have added to a proof.
 #[derive(Debug, Default)]
-pub(crate) struct Confirmed {
+pub struct Confirmed {
     /// Whether a witness confirms the entry of the first text.
-    pub(crate) is_confirmed: bool,
+    pub is_confirmed: bool,
     /// The witnesses that were asked in vain, and why.
-    pub(crate) warnings: Vec<Warning>,
+    pub warnings: Vec<Warning>,
 }
 
-impl Witnesses<'_> {
+impl Witnesses {
     /// Add the witnesses to a proof and its state proof, or to one alone. They have one checkpoint. A witness that has not confirmed
     /// their entries is asked now, and each cosigner is asked for the checkpoint.
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(in crate::features) fn confirm<'t>(
-        &self,
-        texts: impl IntoIterator<Item = &'t mut String>,
-    ) -> Result<Confirmed> {
+    pub(crate) fn confirm<'t>(&self, texts: impl IntoIterator<Item = &'t mut String>) -> Result<Confirmed> {
         let texts: Vec<_> = texts.into_iter().filter_map(|text| Some((dated_part(text)?, text))).collect();
         let Some((newest, _)) = texts.iter().max_by_key(|(dated, _)| dated.index) else {
             return Ok(Confirmed::default());
@@ -119,7 +116,7 @@ impl Witnesses<'_> {
     /// Time stamps come first, so that a script finds one for openssl.
     fn lines(&self, mut records: Vec<Record>, checkpoint: &Checkpoint) -> Result<String> {
         records.sort_by_key(|record| !record.statement.starts_with(&[0x30]));
-        let ledger = self.node.ledger();
+        let ledger = &self.ledger;
         let line = |Record { size, statement, .. }| {
             let path = ledger.consistency_proof(size, checkpoint.size)?.path;
             let root = ledger.log_root(size)?.unwrap_or_default();

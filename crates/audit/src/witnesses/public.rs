@@ -2,27 +2,21 @@
 
 use super::Witnesses;
 use super::logs::{PATH, id_of};
-use crate::error::{Error, Result};
-use crate::features::offsite::Offsite;
-use crate::http::{blocking, body};
-use crate::node::Node;
-use crate::{api, config};
-use axum::extract::Request;
-use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
-use std::sync::Arc;
-use std::time::Instant;
+use axum::http::StatusCode;
 use tokio::sync::Semaphore;
+use wizefs_api as api;
+use wizefs_api::error::Result;
+use wizefs_datadir::config;
 use wizefs_ledger::{Checkpoint, ConsistencyFile, Hash, Vkey};
 
 /// The largest request, in bytes. C2SP `signed-note` demands room for 16 signatures of 5 kB, in base64.
-const MAX_REQUEST: usize = 128 << 10;
+pub const MAX_REQUEST: usize = 128 << 10;
 /// The threads that strangers may keep busy.
-static WORKERS: Semaphore = Semaphore::const_new(4);
+pub static WORKERS: Semaphore = Semaphore::const_new(4);
 
-type Answer = (StatusCode, String);
+pub type Answer = (StatusCode, String);
 
-fn refusal(status: StatusCode, why: &str) -> Answer {
+pub fn refusal(status: StatusCode, why: &str) -> Answer {
     (status, format!("{why}\n"))
 }
 
@@ -31,64 +25,18 @@ fn unknown_log() -> Answer {
 }
 
 /// Whether a request is for this node as a witness.
-pub(crate) fn is_public(path: &str) -> bool {
+pub fn is_public(path: &str) -> bool {
     path.strip_prefix(PATH).is_some_and(|rest| rest.starts_with('/'))
 }
 
-/// Answer a request, and count it.
-pub(crate) async fn serve_public(node: Arc<Node>, request: Request) -> Response {
-    let (start, method) = (Instant::now(), request.method().clone());
-    let (status, text) = route(Arc::clone(&node), request).await.unwrap_or_else(|error: Error| {
-        // The message may name files of this machine.
-        tracing::warn!(%error, "cannot be a witness");
-        refusal(StatusCode::INTERNAL_SERVER_ERROR, "this witness does not work")
-    });
-    node.counters().answered("site", method.as_str(), status.as_u16(), start.elapsed());
-    let media = if status == StatusCode::CONFLICT { "text/x.tlog.size" } else { "text/plain; charset=utf-8" };
-    let head = [
-        (header::CONTENT_TYPE, media),
-        (header::CACHE_CONTROL, "no-store"),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    ];
-    (status, head, text).into_response()
-}
-
-async fn route(node: Arc<Node>, request: Request) -> Result<Answer> {
-    let below = request.uri().path().strip_prefix(PATH).unwrap_or_default().to_owned();
-    let id = below.strip_suffix("/checkpoint").and_then(|id| id.strip_prefix('/'));
-    let id = id.filter(|id| id.len() == 64 && id.bytes().all(|byte| byte.is_ascii_hexdigit())).map(str::to_owned);
-    let work: Box<dyn FnOnce(Witnesses<'_>) -> Result<Answer> + Send> = match (request.method().as_str(), id) {
-        ("GET" | "HEAD", Some(id)) => Box::new(move |witnesses| witnesses.last_cosigned(&id)),
-        ("POST", _) if below == "/add-checkpoint" => {
-            let sent = axum::body::to_bytes(body::paced(request).into_body(), MAX_REQUEST).await;
-            let Some(text) = sent.ok().and_then(|bytes| String::from_utf8(bytes.into()).ok()) else {
-                return Ok(refusal(StatusCode::BAD_REQUEST, "a request is text of at most 128 KiB"));
-            };
-            Box::new(move |witnesses| {
-                let answer = witnesses.add_checkpoint(&text)?;
-                // A rescued cosigner must know what it has signed.
-                if answer.0.is_success() {
-                    Offsite::of(witnesses.node).secure_briefly();
-                }
-                Ok(answer)
-            })
-        }
-        _ if below == "/add-checkpoint" => return Ok(refusal(StatusCode::METHOD_NOT_ALLOWED, "use POST")),
-        _ => return Ok(refusal(StatusCode::NOT_FOUND, "there is nothing here")),
-    };
-    // The place goes with the work, which continues if the client hangs up.
-    let place = WORKERS.acquire().await;
-    blocking(move || (work(Witnesses::of(&node)), place).0).await
-}
-
-impl Witnesses<'_> {
-    fn last_cosigned(&self, id: &str) -> Result<Answer> {
+impl Witnesses {
+    pub fn last_cosigned(&self, id: &str) -> Result<Answer> {
         let note = self.log(id)?.filter(|log| !log.is_ended).and_then(|log| log.checkpoint);
         Ok(note.map_or_else(unknown_log, |note| (StatusCode::OK, note)))
     }
 
     /// Cosign a checkpoint if it continues the last one of its log.
-    fn add_checkpoint(&self, text: &str) -> Result<Answer> {
+    pub fn add_checkpoint(&self, text: &str) -> Result<Answer> {
         let parsed = ConsistencyFile::parse(text).ok();
         let Some((new, request)) =
             parsed.and_then(|request| Some((Checkpoint::unchecked(&request.checkpoint).ok()?, request)))
@@ -96,7 +44,7 @@ impl Witnesses<'_> {
             return Ok(refusal(StatusCode::BAD_REQUEST, "the request is malformed"));
         };
         let id = id_of(&new.origin);
-        let _cosigning = self.state.cosigning.lock();
+        let _cosigning = self.cosigning.lock();
         let Some(mut log) = self.log(&id)?.filter(|log| !log.is_ended) else { return Ok(unknown_log()) };
         let key = Vkey::parse(&log.log).filter(|key| Checkpoint::verify(&request.checkpoint, key).is_ok());
         let Some(key) = key else {

@@ -1,13 +1,13 @@
 //! The statements of witnesses, as values on the chain.
 
 use super::Witnesses;
-use crate::api::{self, TIME_KEY, time_key_parts};
-use crate::config::file::Witness;
-use crate::error::{Error, Kind, Result};
-use crate::node::cluster::Cluster;
 use std::collections::{BTreeSet, HashSet};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, TIME_KEY, time_key_parts};
+use wizefs_datadir::config::file::Witness;
 use wizefs_ledger::store::Direction;
 use wizefs_ledger::{Body, Draft, Logged, Pair, PublicKey, Standing, Statement, StoredValue, TxId};
+use wizefs_storage::chain::consensus::Consensus;
 
 /// The longest name in the key of a statement. A package with a longer one is invalid.
 const MAX_NAME: usize = 64;
@@ -41,10 +41,10 @@ fn key(name: &str, size: u64) -> Vec<u8> {
     [&prefix(name)[..], &size.to_be_bytes()].concat()
 }
 
-impl Witnesses<'_> {
+impl Witnesses {
     /// The name under which the statements of a witness are stored. Under stake, each node has the names that begin with its number.
     fn stored_name(&self, name: &str) -> String {
-        match Cluster::of(self.node).own_number().filter(|_| self.node.ledger().is_staked()) {
+        match self.members.own_number().filter(|_| self.ledger.is_staked()) {
             Some(number) => format!("{number}.{name}").chars().take(MAX_NAME).collect(),
             None => name.to_owned(),
         }
@@ -52,8 +52,8 @@ impl Witnesses<'_> {
 
     /// Whether a node that is none of `members` has stated a value under stake. It may have made it up, to spoil the proofs of this one.
     fn is_of_other_member(&self, stored: &StoredValue, members: &HashSet<PublicKey>) -> Result<bool> {
-        let ledger = self.node.ledger();
-        let Some(Logged { block: Some(height), transaction: Some(stated), .. }) = self.node.logged(&stored.txid)?
+        let ledger = &self.ledger;
+        let Some(Logged { block: Some(height), transaction: Some(stated), .. }) = self.chain.logged(&stored.txid)?
         else {
             return Ok(false);
         };
@@ -63,14 +63,14 @@ impl Witnesses<'_> {
     }
 
     /// Whether this node asks witnesses, or has stored statements of its own.
-    pub(crate) fn are_used(&self) -> Result<bool> {
+    pub fn are_used(&self) -> Result<bool> {
         let own = [TIME_KEY, self.stored_name("").as_bytes()].concat();
         Ok(self.all().is_ok_and(|all| !all.is_empty()) || self.nearest(&own, &own, Direction::Forward)?.is_some())
     }
 
     /// The nearest value from a key on whose key has this prefix.
     fn nearest(&self, prefix: &[u8], from: &[u8], direction: Direction) -> Result<Option<(Vec<u8>, StoredValue)>> {
-        let found = self.node.ledger().nearest_value(from, direction)?;
+        let found = self.ledger.nearest_value(from, direction)?;
         Ok(found.filter(|(key, _)| key.starts_with(prefix)))
     }
 
@@ -81,7 +81,7 @@ impl Witnesses<'_> {
         else {
             return Ok(None);
         };
-        let time_us = self.node.logged(&stored.txid)?.map_or(0, |logged| logged.time_us);
+        let time_us = self.chain.logged(&stored.txid)?.map_or(0, |logged| logged.time_us);
         let added_at = self.contact(name)?.added_at;
         Ok(time_key_parts(&key).map(|(_, size)| Last { size, time_us }).filter(|last| last.size >= added_at))
     }
@@ -111,7 +111,7 @@ impl Witnesses<'_> {
 
     /// The oldest statement of each witness whose log has the entry `index`: of the `current` ones, and of all earlier ones.
     pub(super) fn statements_for(&self, index: u64, current: &[Witness]) -> Result<Vec<Record>> {
-        self.statements_of(&HashSet::from([*self.node.ledger().own().public()]), index, current)
+        self.statements_of(&HashSet::from([*self.ledger.own().public()]), index, current)
     }
 
     fn statements_of(&self, members: &HashSet<PublicKey>, index: u64, current: &[Witness]) -> Result<Vec<Record>> {
@@ -164,8 +164,8 @@ impl Witnesses<'_> {
     /// Record a statement, unless this witness has one for this size. Without a majority of the nodes it is given up, because
     /// all later proofs would wait for it.
     pub(super) fn record(&self, name: &str, size: u64, statement: &[u8]) -> Result<()> {
-        let (ledger, key) = (self.node.ledger(), key(&self.stored_name(name), size));
-        if ledger.standing() == Standing::Together && !Cluster::of(self.node).try_for_newest() {
+        let (ledger, key) = (&self.ledger, key(&self.stored_name(name), size));
+        if ledger.standing() == Standing::Together && !self.agreement.try_for_newest() {
             return Err(Error::new(
                 Kind::NotFinal,
                 "its answer is not stored, because a majority of the machines is away",
@@ -176,14 +176,14 @@ impl Witnesses<'_> {
             .iter()
             .any(|(_, _, transaction)| matches!(transaction.body(), Some(Body::KeyValue(pair)) if pair.key == key));
         if is_pending {
-            return self.node.seal();
+            return self.chain.seal();
         }
         if ledger.value(&key)?.is_some() {
             return Ok(());
         }
         let pairs = Pair::setting(&key, Some(statement)).map_err(|why| Error::new(Kind::Internal, why))?;
         let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
-        let recorded = self.node.record_and_seal(pairs.into_iter().map(draft).collect());
+        let recorded = self.chain.record_and_seal(pairs.into_iter().map(draft).collect());
         recorded.map_err(|error| Error { message: format!("its answer is not stored: {error}"), ..error })
     }
 }

@@ -2,16 +2,15 @@
 
 use super::Witnesses;
 use super::ask::{Failure, at_once};
-use crate::clock::{HOUR, MINUTE, age};
-use crate::config::file::{self, Witness};
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::Offsite;
-use crate::node::chain::changes::{Changes, changes_since};
-use crate::node::{Node, Role};
-use crate::runner::{Pace, Worker, backoff};
 use std::ops::RangeInclusive;
 use std::time::Duration;
+use wizefs_api::clock::{HOUR, MINUTE, age};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::config::file::{self, Witness};
 use wizefs_ledger::Space;
+use wizefs_runner::{Pace, Worker, backoff};
+use wizefs_storage::chain::changes::{Changes, changes_since};
+use wizefs_storage::run_mode::RunMode;
 
 const MINUTE_US: u64 = 60_000_000;
 /// An idle log is confirmed again after this time, which shows that the earlier statements existed while their keys were good.
@@ -22,14 +21,14 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const LAST_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Its subjects are the names of witnesses. All are asked at once, so that a silent one delays no other.
-pub(in crate::features) static ASKER: Worker<Node> = Worker {
+pub static ASKER: Worker<Witnesses> = Worker {
     name: "witnesses",
     pace: Pace { turn: Duration::ZERO, ..Pace::every(Duration::from_secs(5)) },
     backoff: |_| BACKOFF,
-    due: |node, now_us| Witnesses::of(node).due(now_us),
-    run: |node, name| Witnesses::of(node).ask_in_background(name),
+    due: |witnesses, now_us| witnesses.due(now_us),
+    run: |witnesses, name| witnesses.ask_in_background(name),
     problem: |name, error| super::problems::failed(name, &error.message, error.hint.as_deref()),
-    finish: Some(|node| Witnesses::of(node).last_round()),
+    finish: Some(|witnesses| witnesses.last_round()),
 };
 
 impl Failure {
@@ -48,15 +47,15 @@ fn is_due(now_us: u64, every: u32, last_us: u64, changes: Changes, failure: Opti
     failure.map_or(is_wanted, |failure| !failure.is_fork)
 }
 
-impl Witnesses<'_> {
+impl Witnesses {
     /// Ask these witnesses about the newest checkpoint. It fails only if `status` cannot show the result.
     fn ask_all(&self, witnesses: &[Witness], timeout: Duration) -> Result<()> {
         if witnesses.is_empty() {
             return Ok(());
         }
-        let note = self.node.ledger().checkpoint();
+        let note = self.ledger.checkpoint();
         // A cosigner refuses a rescued log that lacks what it has seen. The list of problems reports a failed upload.
-        drop(Offsite::of(self.node).secure_log());
+        drop(self.offsite.secure_log());
 
         let ask = |witness: &Witness| {
             let noted = self.ask(witness, &note, true, timeout).noted;
@@ -70,10 +69,10 @@ impl Witnesses<'_> {
 
     /// Make everything final that was done so far, and ask these witnesses about it. If a bucket cannot be recorded, they still
     /// confirm the others.
-    pub(super) fn ask_now(&self, witnesses: &[Witness]) -> Result<()> {
-        let synced = self.node.sync(None, false).map(drop);
+    pub fn ask_now(&self, witnesses: &[Witness]) -> Result<()> {
+        let synced = self.files.sync(None, false).map(drop);
         if synced.as_ref().is_err_and(|error| error.kind != Kind::NotFinal) {
-            self.node.seal()?;
+            self.chain.seal()?;
         }
         self.ask_all(witnesses, TIMEOUT)?;
         synced.map_err(|error| Error { message: format!("not all changes are confirmed: {error}"), ..error })
@@ -84,16 +83,15 @@ impl Witnesses<'_> {
         &self,
         is_chosen: impl Fn(u32, u64, Changes, Option<&Failure>) -> bool,
     ) -> Result<Vec<Witness>> {
-        let file::Witnesses { all, every } = file::witnesses(self.node.root().path())?;
+        let file::Witnesses { all, every } = file::witnesses(self.root.path())?;
         // Neither an answer nor a failure could be stored, so each round would ask again.
-        if all.is_empty() || self.node.ledger().space() != Space::Ample || self.node.ledger().poisoned().is_some() {
+        if all.is_empty() || self.ledger.space() != Space::Ample || self.ledger.poisoned().is_some() {
             return Ok(Vec::new());
         }
         let mut chosen = Vec::new();
         for witness in all {
             let last = self.last_statement(&witness.name)?.unwrap_or_default();
-            let (changes, failure) =
-                (changes_since(self.node.ledger(), last.size)?, self.contact(&witness.name)?.failure);
+            let (changes, failure) = (changes_since(&self.ledger, last.size)?, self.contact(&witness.name)?.failure);
             chosen.extend(is_chosen(every, last.time_us, changes, failure.as_ref()).then_some(witness));
         }
         Ok(chosen)
@@ -119,7 +117,7 @@ impl Witnesses<'_> {
         let has_changes = |_, _, changes: Changes, failure: Option<&Failure>| {
             changes.count > 0 && failure.is_none_or(|failure| !failure.is_fork)
         };
-        if self.node.role() != Role::Command
+        if self.run_mode != RunMode::Command
             && let Err(error) = self.chosen(has_changes).and_then(|chosen| self.ask_all(&chosen, LAST_TIMEOUT))
         {
             tracing::warn!(%error, "the witnesses were not asked");

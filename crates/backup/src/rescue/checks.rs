@@ -1,14 +1,14 @@
 //! What a rescue checks before it writes the files of a bucket.
 
 use super::Rescue;
-use crate::error::{Error, Kind, Result, listed};
-use crate::offsite::accounts::{self, Accounts, Differences};
-use crate::offsite::small_files::SmallFiles;
-use crate::terminal::size;
 use std::collections::BTreeSet;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::quantity::size;
 use wizefs_fs::Account;
 use wizefs_fs::packs::Packs;
+use wizefs_stores::accounts::{self, Accounts, Differences};
+use wizefs_stores::small_files::SmallFiles;
 
 impl Rescue {
     /// Whether its files are a second copy in a private root.
@@ -17,7 +17,7 @@ impl Rescue {
     }
 
     /// Refuse files that do not fit into a folder. A trial must leave the margin of the disk to the original.
-    pub(crate) fn expect_room(&self, folder: &Path, bytes: u64) -> Result<()> {
+    pub fn expect_room(&self, folder: &Path, bytes: u64) -> Result<()> {
         // Some file systems do not say what they have. Writing shows it.
         let disk = folder.ancestors().find_map(|existing| rustix::fs::statvfs(existing).ok());
         let Some(disk) = disk.filter(|disk| disk.f_blocks > 0) else { return Ok(()) };
@@ -39,7 +39,7 @@ impl Rescue {
     }
 
     /// Refuse to give files to other people. Returns the accounts that this machine lacks.
-    pub(crate) fn expect_same_accounts(&self, files: &SmallFiles, used: &BTreeSet<Account>) -> Result<Vec<String>> {
+    pub fn expect_same_accounts(&self, files: &SmallFiles, used: &BTreeSet<Account>) -> Result<Vec<String>> {
         // Only root gives files away, and nobody else can enter the buckets of a trial. An older store has no names.
         let matters = rustix::process::geteuid().is_root() && !self.is_rehearsal();
         let Some(saved) = files.get(accounts::FILE).filter(|_| matters) else { return Ok(Vec::new()) };

@@ -1,44 +1,44 @@
 //! The second half of a rescue: each bucket gets its place and its present files.
 
-use super::super::round::{LACKS, ROOT_PATH};
 use super::{Plan, Rescue, former_root, surroundings};
-use crate::api::ChangeKind;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName, pasted};
-use crate::node::Node;
-use crate::node::buckets::conf::bucket_id;
-use crate::node::copies::{Copies, Needs};
-use crate::node::versions::{Archives, Versions, fetching_ahead};
-use crate::offsite::Slot;
-use crate::offsite::format::SmallFile;
-use crate::offsite::small_files::{self, SmallFiles, TOP};
-use crate::registry::BucketConf;
-use crate::terminal::size;
-use crate::text_file;
-use crate::warning::{self, Warning};
+use crate::Offsite;
+use crate::round::{LACKS, ROOT_PATH};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
+use wizefs_api::ChangeKind;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName, pasted};
+use wizefs_api::quantity::size;
+use wizefs_api::warning::{self, Warning};
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::text_file;
 use wizefs_ledger::{Bucket, TreePath};
+use wizefs_replication::copier::Needs;
+use wizefs_storage::catalog::conf::bucket_id;
+use wizefs_storage::repositories::fetching_ahead;
+use wizefs_stores::Slot;
+use wizefs_stores::format::SmallFile;
+use wizefs_stores::small_files::{self, SmallFiles, TOP};
 
 const HOW_TO_CONTINUE: &str =
     "when that is put right, the same command continues; --force leaves out the files that cannot be read";
 
 #[derive(Default)]
-pub(super) struct Filled {
+pub struct Filled {
     /// The buckets that are at another place now.
-    pub(super) moved: Vec<BucketName>,
+    pub moved: Vec<BucketName>,
     /// The changes in surviving folders.
-    pub(super) newer: u64,
+    pub newer: u64,
     /// Whether the last upload lacked something.
-    pub(super) is_incomplete: bool,
-    pub(super) warnings: Vec<Warning>,
+    pub is_incomplete: bool,
+    pub warnings: Vec<Warning>,
 }
 
 struct Filler<'a> {
-    node: &'a Node,
+    offsite: &'a Offsite,
     plan: &'a mut Plan,
     files: SmallFiles,
     from: &'a Rescue,
@@ -48,12 +48,13 @@ struct Filler<'a> {
 }
 
 /// Make the files of all buckets that the old machine had. A bucket that fails does not stop the others.
-pub(super) fn fill_all(node: &Node, plan: &mut Plan, from: &Rescue) -> Result<Filled> {
+pub fn fill_all(offsite: &Offsite, plan: &mut Plan, from: &Rescue) -> Result<Filled> {
     let files = plan.files.clone().unwrap_or_default();
-    let mut filler = Filler { node, plan, files, from, filled: Filled::default(), missing_accounts: BTreeSet::new() };
+    let mut filler =
+        Filler { offsite, plan, files, from, filled: Filled::default(), missing_accounts: BTreeSet::new() };
 
     let mut failures: Vec<Error> = Vec::new();
-    for bucket in node.ledger().buckets()?.iter().filter(|bucket| !bucket.record.closed) {
+    for bucket in offsite.ledger.buckets()?.iter().filter(|bucket| !bucket.record.closed) {
         let Some(saved) = filler.saved_conf(bucket)? else { continue };
         if let Err(error) = filler.bring_back(&saved) {
             let message = format!("{} with its {} has not come back: {error}", saved.origin, size(bucket.counts.bytes));
@@ -73,7 +74,7 @@ pub(super) fn fill_all(node: &Node, plan: &mut Plan, from: &Rescue) -> Result<Fi
     filler.filled.is_incomplete = !lacks.is_empty();
     filler.filled.warnings.extend(lacks.lines().map(|line| warning::upload_incomplete(&line)));
 
-    let invalid = crate::config::file::invalid_path(node.root().path());
+    let invalid = wizefs_datadir::config::file::invalid_path(offsite.root.path());
     if invalid.exists() {
         let advice = format!("correct {}, rename it to node.conf, and restart the node", invalid.display());
         filler.filled.warnings.push(warning::settings_invalid(&advice));
@@ -95,7 +96,7 @@ impl Filler<'_> {
             return Ok(Some(saved));
         }
 
-        let is_own = bucket.record.owner == *self.node.ledger().own().public();
+        let is_own = bucket.record.owner == *self.offsite.ledger.own().public();
         Ok(is_own.then(|| BucketConf { id, ..BucketConf::new(name, BucketKind::Loopback, "/".into(), false) }))
     }
 
@@ -103,14 +104,13 @@ impl Filler<'_> {
     fn is_in_old_root(&self, name: &BucketName) -> bool {
         let Some(old) = self.files.get(ROOT_PATH) else { return false };
         let old = Path::new(OsStr::from_bytes(&old.bytes));
-        old != self.node.root().path()
+        old != self.offsite.root.path()
             && old.join("ledger/CURRENT").exists()
             && old.join("buckets").join(name.as_str()).exists()
     }
 
     fn bring_back(&mut self, saved: &BucketConf) -> Result<()> {
         let name = &saved.origin;
-        let copies = Copies::of(self.node);
         // A trial touches nothing outside its root.
         let may_adopt = saved.adopted && !self.from.is_trial;
         let identity = self.file(name, "backing.json").map(|file| file.bytes.clone()).unwrap_or_default();
@@ -118,19 +118,20 @@ impl Filler<'_> {
         if may_adopt {
             surroundings::make_parents(&self.files, saved);
         }
-        let former = former_root::last_folder(self.node.root()).filter(|_| !saved.adopted);
-        let former = former.map(|folder| copies.move_survivor_back(saved, &folder.join("buckets").join(name.as_str())));
+        let former = former_root::last_folder(&self.offsite.root).filter(|_| !saved.adopted);
+        let former = former
+            .map(|folder| self.offsite.copier.move_survivor_back(saved, &folder.join("buckets").join(name.as_str())));
         let own_survivor = former.transpose()?.flatten();
         let conf = if let Some(conf) = self.archive(saved, may_adopt)? {
             conf
         } else if let Some(conf) = own_survivor.clone() {
-            copies.take_back(&conf).map(|()| conf)?
-        } else if may_adopt && !self.is_in_old_root(name) && copies.has_survived(saved, &identity)? {
-            copies.take_back(saved)?;
+            self.offsite.copier.take_back(&conf).map(|()| conf)?
+        } else if may_adopt && !self.is_in_old_root(name) && self.offsite.copier.has_survived(saved, &identity)? {
+            self.offsite.copier.take_back(saved)?;
             self.filled.warnings.push(warning::folder_survived(name, &saved.originpath.display()));
             saved.clone()
         } else {
-            copies.begin_refill(&BucketConf { adopted: may_adopt, ..saved.clone() })?
+            self.offsite.copier.begin_refill(&BucketConf { adopted: may_adopt, ..saved.clone() })?
         };
         if saved.adopted != conf.adopted || saved.kind != conf.kind {
             self.filled.moved.push(name.clone());
@@ -143,29 +144,29 @@ impl Filler<'_> {
         let history = (!self.from.is_trial).then_some("history.json");
         for file_name in ["wizefs.key", "label", "mass-changes"].into_iter().chain(history) {
             if let Some(file) = self.file(name, file_name) {
-                small_files::write(self.node.root(), &format!("buckets/{name}/{file_name}"), file)?;
+                small_files::write(&self.offsite.root, &format!("buckets/{name}/{file_name}"), file)?;
             }
         }
         let warning = match self.file(name, "mount.json") {
-            _ if self.from.is_trial => surroundings::absolute_links(self.node, &conf)?,
-            Some(file) => surroundings::restore_mount(self.node, &conf, file)?,
+            _ if self.from.is_trial => surroundings::absolute_links(&self.offsite.ledger, &conf)?,
+            Some(file) => surroundings::restore_mount(&self.offsite.root, &conf, file)?,
             None => None,
         };
         self.filled.warnings.extend(warning);
 
         let is_adopted_folder = conf.adopted && conf.kind()? == BucketKind::Loopback;
         let may_differ = is_adopted_folder || own_survivor.is_some();
-        match copies.needs_refill(&conf)? {
+        match self.offsite.copier.needs_refill(&conf)? {
             true if is_adopted_folder => self.fill_adopted(&conf, &identity),
             true => self.fill(&conf),
             false if !may_differ => Ok(()),
-            false if self.node.is_encrypted(&bucket_id(&conf)?)? => self.compare_locked(&conf),
+            false if self.offsite.catalog.is_encrypted(&bucket_id(&conf)?)? => self.compare_locked(&conf),
             false => self.compare(&conf),
         }
     }
 
     fn compare_locked(&mut self, conf: &BucketConf) -> Result<()> {
-        let (name, differences) = (&conf.origin, Copies::of(self.node).count_differences(conf)?);
+        let (name, differences) = (&conf.origin, self.offsite.copier.count_differences(conf)?);
         if differences > 0 {
             self.filled.newer += differences;
             let advice = format!(", and they cannot be read yet: mount it, and run wizefs accept {name} --all");
@@ -192,14 +193,13 @@ impl Filler<'_> {
             return Ok(None);
         }
 
-        let archives = Archives::of(self.node);
-        if !archives.was_stored(&bucket_id(saved)?)? {
+        if !self.offsite.versions.was_archive_stored(&bucket_id(saved)?)? {
             self.filled.warnings.push(warning::archive_missing(name));
             return Ok(None);
         }
 
         let was_there = saved.originpath.exists();
-        let (conf, is_whole) = archives.rescue(saved, may_adopt)?;
+        let (conf, is_whole) = self.offsite.versions.rescue_archive(saved, may_adopt)?;
         if conf.adopted && !was_there {
             small_files::set_top(&conf.originpath, self.file(name, TOP));
         }
@@ -216,7 +216,7 @@ impl Filler<'_> {
     /// Say how a folder differs that this run has not filled.
     fn compare(&mut self, conf: &BucketConf) -> Result<()> {
         let name = &conf.origin;
-        let changes = match Copies::of(self.node).later_changes(name) {
+        let changes = match self.offsite.copier.later_changes(name) {
             Err(error) if error.kind == Kind::FileMissing => {
                 self.plan.lacks.insert(format!("{name}: {error}; {}", error.hint.clone().unwrap_or_default()));
                 return Ok(());
@@ -248,7 +248,7 @@ impl Filler<'_> {
             return Ok(());
         }
 
-        let advice = if self.node.ledger().standing() == wizefs_ledger::Standing::Together {
+        let advice = if self.offsite.ledger.standing() == wizefs_ledger::Standing::Together {
             "if the other machines have a later history, it replaces them, and wizefs problems says where they are saved".to_owned()
         } else {
             format!(
@@ -265,13 +265,13 @@ impl Filler<'_> {
 
     /// Name the files whose last contents are in packs that the store does not list. They may come back as they were before.
     fn note_lost_packs(&mut self, conf: &BucketConf) -> Result<()> {
-        let (id, remote) = (bucket_id(conf)?, Versions::of(self.node).remote(Slot::FIRST));
+        let (id, remote) = (bucket_id(conf)?, self.offsite.versions.remote(Slot::FIRST));
         let unlisted = remote.suspects()?;
         if unlisted.iter().all(|pack| pack.bucket != id) {
             return Ok(());
         }
         let mut files: Vec<(TreePath, (u64, [u8; 32]))> = Vec::new();
-        let visited = self.node.ledger().entries(&id, &mut |path, entry| {
+        let visited = self.offsite.ledger.entries(&id, &mut |path, entry| {
             files.extend(entry.hashed().map(|content| (path.clone(), content)));
             ControlFlow::Continue(())
         });
@@ -279,47 +279,56 @@ impl Filler<'_> {
 
         for (path, (size, blake3)) in files {
             if let Some(pack) = remote.doubted_pack_of(&id, size, &blake3)?.filter(|pack| unlisted.contains(pack))
-                && !Versions::of(self.node).is_kept(&id, size, &blake3)?
+                && !self.offsite.repositories.is_kept(&id, size, &blake3)?
             {
                 self.plan.lacks.insert(format!("{}/{path}: the store has lost {}", conf.origin, pack.object()));
                 self.plan.is_damaged = true;
             }
         }
-        self.plan.save(self.node.root())
+        self.plan.save(&self.offsite.root)
     }
 
     /// Make the files of a bucket, if they fit, and go to the right accounts.
     fn fill(&mut self, conf: &BucketConf) -> Result<()> {
-        let (node, id) = (self.node, bucket_id(conf)?);
+        let id = bucket_id(conf)?;
         self.note_lost_packs(conf)?;
-        Copies::of(node).prepare_refill(conf)?;
-        let Needs { wanted, bytes, mut accounts } = Copies::of(node).needs_of_refill(conf)?;
+        self.offsite.copier.prepare_refill(conf)?;
+        let Needs { wanted, bytes, mut accounts } = self.offsite.copier.needs_of_refill(conf)?;
         self.from.expect_room(&conf.originpath, bytes)?;
 
         let spool = wanted.spool(bytes)?;
-        match Versions::of(node).spool_manifest(&id, &spool, &mut |entry| accounts.extend(entry.metadata.accounts())) {
+        match self
+            .offsite
+            .repositories
+            .spool_manifest(&id, &spool, &mut |entry| accounts.extend(entry.metadata.accounts()))
+        {
             Err(error) if !self.from.is_forced => return Err(error.hint(HOW_TO_CONTINUE)),
             // The files report what the store refuses.
             Ok(()) | Err(_) => {}
         }
         self.missing_accounts.extend(self.from.expect_same_accounts(&self.files, &accounts)?);
 
-        let problems = fetching_ahead(std::slice::from_ref(&spool), || Copies::of(node).refill(conf))?;
-        note_problems(node, &problems, self.plan, self.from.is_forced)?;
+        let problems = fetching_ahead(std::slice::from_ref(&spool), || self.offsite.copier.refill(conf))?;
+        note_problems(self.offsite, &problems, self.plan, self.from.is_forced)?;
         if !self.from.is_trial
-            && let Err(error) = Versions::of(node).remote(Slot::FIRST).retrieve_last_manifest(&id)
+            && let Err(error) = self.offsite.versions.remote(Slot::FIRST).retrieve_last_manifest(&id)
         {
             // The store has it, and the files need the room more.
             tracing::info!(bucket = %conf.origin, %error, "the last manifest is only in the store");
         }
-        Copies::of(node).end_refill(conf, problems.is_empty())
+        self.offsite.copier.end_refill(conf, problems.is_empty())
     }
 }
 
 /// Add the files that have failed to the plan. Fails if they may come back at the next try.
-fn note_problems(node: &Node, problems: &[(String, Error)], plan: &mut Plan, skips_unreadable: bool) -> Result<()> {
+fn note_problems(
+    offsite: &Offsite,
+    problems: &[(String, Error)],
+    plan: &mut Plan,
+    skips_unreadable: bool,
+) -> Result<()> {
     let may_pass = |error: &&Error| matches!(error.kind, Kind::NoSpace | Kind::Unauthorised | Kind::Overloaded);
-    let passing = Versions::of(node).remote(Slot::FIRST).failure().filter(|_| !problems.is_empty());
+    let passing = offsite.versions.remote(Slot::FIRST).failure().filter(|_| !problems.is_empty());
     let mut errors = passing.iter().chain(problems.iter().map(|(_, error)| error).filter(may_pass));
     if let Some(error) = errors.find(|error| !skips_unreadable || error.kind == Kind::NoSpace) {
         return Err(error.clone().hint(HOW_TO_CONTINUE));
@@ -335,5 +344,5 @@ fn note_problems(node: &Node, problems: &[(String, Error)], plan: &mut Plan, ski
             .insert(format!("{path}: {}", if is_unkept { "its content is not in the store" } else { &error.message }));
         plan.is_damaged |= error.kind == Kind::Damaged;
     }
-    plan.save(node.root())
+    plan.save(&offsite.root)
 }

@@ -1,14 +1,14 @@
 //! Sets aside what a root has, so that a rescue can take its place. Nothing is deleted.
 
 use super::{Rescue, ledger};
-use crate::error::{Error, Kind, Result};
-use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::{self, RESCUE_FILE};
-use crate::root::{Root, RootLock, format, make_folder, trial};
-use crate::who::Users;
-use crate::{config, last_valid};
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::{Root, RootLock, format, make_folder, trial};
+use wizefs_datadir::users::Users;
+use wizefs_datadir::{config, last_valid};
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::settings::{self, RESCUE_FILE};
 
 /// Begins the name of the folder that gets it. A number follows.
 const PREFIX: &str = "before-rescue-";
@@ -20,8 +20,8 @@ const NAMES: [&str; 10] =
 
 /// What a rescue finds in its root.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Occupant {
-    /// No history, or one that [`super::rescue`] knows how to treat.
+pub enum Occupant {
+    /// No history, or one that `rescue` knows how to treat.
     None,
     /// The history that is being rescued.
     Own,
@@ -54,7 +54,7 @@ fn names_in(root: &Root) -> impl Iterator<Item = String> {
 }
 
 impl Rescue {
-    pub(crate) fn occupant_of(&self, root: &Root) -> Occupant {
+    pub fn occupant_of(&self, root: &Root) -> Occupant {
         if self.is_trial || trial::is_trial(root.path()) || settings::folder(root).join(RESCUE_FILE).exists() {
             Occupant::None
         } else if root.path().join(UNFINISHED).exists() {
@@ -73,12 +73,12 @@ impl Rescue {
     }
 
     /// Refuse a store that cannot be used, while the root is still untouched.
-    pub(crate) fn expect_store(&self) -> Result<()> {
+    pub fn expect_store(&self) -> Result<()> {
         ledger::steps_in(&self.store()?, self).map(drop)
     }
 
     /// Move the history of a root without a node into a folder in it. Its own packs stay, because the store may lack the newest.
-    pub(crate) fn set_aside(&self, root: &Root) -> Result<()> {
+    pub fn set_aside(&self, root: &Root) -> Result<()> {
         let _lock = RootLock::wait(root, || true)?;
         format::expect_known_directory(root)?;
         let unfinished = root.path().join(UNFINISHED);

@@ -1,42 +1,44 @@
 //! The first half of a rescue: the ledger, the keys, the settings and the index of the packs.
 
-use super::super::deletion::garbage_row;
-use super::super::journal::{self, Health, Position, TAKE_OVER};
-use super::super::round::{BEFORE_ERASURE, HEIGHT, LACKS, PEERS, ROOT_PATH};
-use super::super::{store_list, workers};
 use super::{Plan, Rescue};
-use crate::api::{self, ErrorBody};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::versions::{Archives, Remote};
-use crate::offsite::format::{Changes, PACKS, PackName, SmallFile, StoredPack, step_name, step_number};
-use crate::offsite::notes::{Erased, KEY_FILES};
-use crate::offsite::rebuild::Contents;
-use crate::offsite::small_files::{self, SmallFiles};
-use crate::offsite::waiting::Waiting;
-use crate::offsite::{Listing, PackRead, Slot, Store, Table, accounts};
-use crate::root::Root;
-use crate::root::format::Numbers;
+use crate::deletion::garbage_row;
+use crate::journal::{self, Health, Position, TAKE_OVER};
+use crate::round::{BEFORE_ERASURE, HEIGHT, LACKS, PEERS, ROOT_PATH};
+use crate::{store_list, workers};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, ErrorBody};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::root::format::Numbers;
 use wizefs_fs::packs::Import;
 use wizefs_ledger::{BucketId, Ledger, Row, Standing};
+use wizefs_storage::version_rows;
+use wizefs_storage::versions::Versions;
+use wizefs_storage::versions::remote::Remote;
+use wizefs_stores::format::{Changes, PACKS, PackName, SmallFile, StoredPack, step_name, step_number};
+use wizefs_stores::notes::{Erased, KEY_FILES};
+use wizefs_stores::rebuild::Contents;
+use wizefs_stores::small_files::{self, SmallFiles};
+use wizefs_stores::waiting::Waiting;
+use wizefs_stores::{Listing, PackRead, Slot, Store, Table, accounts};
 
 /// How often the steps are read, if the old machine keeps replacing them.
 const TRIES: usize = 5;
 
-pub(super) struct Source<'a> {
-    pub(super) root: &'a Root,
-    pub(super) store: &'a Store,
-    pub(super) from: &'a Rescue,
+pub struct Source<'a> {
+    pub root: &'a Root,
+    pub store: &'a Store,
+    pub from: &'a Rescue,
     /// The only bucket that is wanted, and whether an earlier time of it.
-    pub(super) restored: Option<(&'a BucketName, bool)>,
-    pub(super) bytes: &'a AtomicU64,
+    pub restored: Option<(&'a BucketName, bool)>,
+    pub bytes: &'a AtomicU64,
 }
 
 /// The numbers of all steps, if the store has a ledger that the recovery file opens.
-pub(super) fn steps_in(store: &Store, from: &Rescue) -> Result<BTreeSet<u64>> {
+pub fn steps_in(store: &Store, from: &Rescue) -> Result<BTreeSet<u64>> {
     let address = &from.settings.store;
     let mut steps = store.steps().map_err(|error| match error.kind {
         Kind::Unreachable if address.starts_with('/') => error.hint("mount its disk, or give its place with --from"),
@@ -91,7 +93,7 @@ impl Source<'_> {
         Ok((Arc::new(ledger), contents))
     }
 
-    pub(super) fn make_ledger(&self, mut steps: BTreeSet<u64>, plan: &mut Plan) -> Result<()> {
+    pub fn make_ledger(&self, mut steps: BTreeSet<u64>, plan: &mut Plan) -> Result<()> {
         let earlier =
             "if the bucket keeps old versions of its objects, copy those into a folder, and give that with --from";
         let rebuilt = self.rebuild(&mut steps);
@@ -117,7 +119,7 @@ impl Source<'_> {
         let peers = contents.files.remove(PEERS).and_then(|it| borsh::from_slice::<Vec<Row>>(&it.bytes).ok());
         rows.extend(peers.unwrap_or_default());
         // It may have voted after the last step, so it counts as a root from a backup.
-        rows.extend((ledger.standing() == Standing::Together).then(crate::peer::root_marker::row_of_copy));
+        rows.extend((ledger.standing() == Standing::Together).then(wizefs_peer::root_marker::row_of_copy));
         journal::write(&ledger, &rows)?;
 
         if let Some((name, _)) = self.restored
@@ -135,7 +137,7 @@ impl Source<'_> {
     /// A root from before the last step of its store writes nothing there until a person has given up the later ones.
     fn row_of_earlier_step(&self, listing: &Listing) -> Option<Row> {
         let last = self.from.last_step.filter(|last| listing.keys().any(|name| step_number(name) > Some(*last)))?;
-        let store = crate::name::pasted(&self.from.settings.store);
+        let store = wizefs_api::name::pasted(&self.from.settings.store);
         let error = Error::new(Kind::Busy, format!("this root is from the step {last} of its store, which has later ones")).hint(format!(
             "get the later files that you need with wizefs offsite rescue --to. Then stop the old machine, and discard those steps: \
             wizefs offsite add {store} --take-over --force"
@@ -148,7 +150,7 @@ impl Source<'_> {
     fn doubt_rows(&self, ledger: &Ledger, contents: &Contents, listing: &Listing) -> Result<Vec<Row>> {
         let mut rows: Vec<Row> = Vec::new();
         for (pack, stored) in &contents.packs {
-            let row = |table, is_set| Remote::mark_row(Slot::FIRST, table, pack, is_set);
+            let row = |table, is_set| version_rows::mark_row(Slot::FIRST, table, pack, is_set);
             let was_doubted = ledger.local(&row(Table::Doubt, true).0)?.is_some();
             let is_listed = listing.contains_key(&pack.object());
 
@@ -175,9 +177,9 @@ impl Source<'_> {
         let (later, now): (SmallFiles, SmallFiles) = files.into_iter().partition(|(path, _)| is_for_later(path));
         now.iter().try_for_each(|(path, file)| small_files::write(root, path, file))?;
         if self.from.is_trial {
-            crate::config::file::reset_without_ports(root.path())?;
+            wizefs_datadir::config::file::reset_without_ports(root.path())?;
         }
-        crate::config::file::set_aside_if_invalid(root.path())?;
+        wizefs_datadir::config::file::set_aside_if_invalid(root.path())?;
         Ok(later)
     }
 
@@ -188,7 +190,7 @@ impl Source<'_> {
         if !is_of_past && lifetimes.last().is_some_and(|last| last.deleted.is_none()) {
             return Ok(Vec::new());
         }
-        Ok(lifetimes.iter().flat_map(|it| [it.id, Archives::packs_id(&it.id)]).collect())
+        Ok(lifetimes.iter().flat_map(|it| [it.id, Versions::archive_packs_id(&it.id)]).collect())
     }
 
     /// The waiting packs that are wanted, and the lost ones that are back. No base has their rows, so each is read.
@@ -284,7 +286,7 @@ fn journal_rows(
     let stop =
         |gap: &String| Error::new(Kind::Damaged, format!("nothing is sent from here, because {gap}")).hint(TAKE_OVER);
     let stopped = contents.gap.as_ref().map(|gap| ErrorBody::from(&stop(gap)).error);
-    rows.extend(contents.gap.as_ref().map(|_| crate::node::chain::second_history::row()));
+    rows.extend(contents.gap.as_ref().map(|_| wizefs_storage::chain::second_history::row()));
 
     // The notice about the erasures that the store has missed begins again.
     let returned_at = contents.files.get(BEFORE_ERASURE).and_then(SmallFile::number);

@@ -1,20 +1,20 @@
 //! What a rescued bucket depends on outside its own files: parent folders, a disk, a mountpoint, and the targets of links.
 
-use crate::api::MountRequest;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::buckets::conf::bucket_id;
-use crate::node::copies::Copies;
-use crate::node::snapshots::blocked_by;
-use crate::offsite::format::SmallFile;
-use crate::offsite::small_files::{self, SmallFiles};
-use crate::registry::BucketConf;
-use crate::warning::{self, Warning};
 use std::ops::ControlFlow;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
-use wizefs_ledger::Content;
+use wizefs_api::MountRequest;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::warning::{self, Warning};
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::root::Root;
+use wizefs_ledger::{Content, Ledger};
+use wizefs_replication::copier::Copier;
+use wizefs_storage::buckets::rights::blocked_by;
+use wizefs_storage::catalog::conf::bucket_id;
+use wizefs_stores::format::SmallFile;
+use wizefs_stores::small_files::{self, SmallFiles};
 
 /// Remove permissions from a path. Returns whether it had any of them.
 fn revoke(path: &Path, permissions: u32) -> Result<bool> {
@@ -63,19 +63,19 @@ pub(super) fn protect_as_parents_did(files: &SmallFiles, conf: &BucketConf) -> R
 
 /// A warning if an adopted folder is written to another disk than before, because its own is not mounted.
 pub(super) fn absent_disk(name: &BucketName, identity: &[u8]) -> Result<Option<Warning>> {
-    let Some(disk) = Copies::absent_disk(identity)? else { return Ok(None) };
+    let Some(disk) = Copier::absent_disk(identity)? else { return Ok(None) };
     Ok(Some(warning::disk_absent(name, &disk.display())))
 }
 
 /// Restore the options with which a bucket is mounted at start. Returns a warning if its mountpoint is missing.
-pub(super) fn restore_mount(node: &Node, conf: &BucketConf, file: &SmallFile) -> Result<Option<Warning>> {
+pub(super) fn restore_mount(root: &Root, conf: &BucketConf, file: &SmallFile) -> Result<Option<Warning>> {
     let name = &conf.origin;
     // The node reports a damaged file when it starts.
     let request: MountRequest = serde_json::from_slice(&file.bytes).unwrap_or_default();
     if request.in_place && !conf.adopted {
         return Ok(None);
     }
-    small_files::write(node.root(), &format!("buckets/{name}/mount.json"), file)?;
+    small_files::write(root, &format!("buckets/{name}/mount.json"), file)?;
 
     // It is not created, because the backup does not have the permissions of its parents.
     let Some(path) = request.mountpoint.filter(|path| !path.exists()) else { return Ok(None) };
@@ -83,9 +83,9 @@ pub(super) fn restore_mount(node: &Node, conf: &BucketConf, file: &SmallFile) ->
 }
 
 /// A warning if a bucket has absolute symbolic links, through which a program in a trial could change the original.
-pub(super) fn absolute_links(node: &Node, conf: &BucketConf) -> Result<Option<Warning>> {
+pub(super) fn absolute_links(ledger: &Ledger, conf: &BucketConf) -> Result<Option<Warning>> {
     let mut links: Vec<String> = Vec::new();
-    let visited = node.ledger().entries(&bucket_id(conf)?, &mut |path, entry| {
+    let visited = ledger.entries(&bucket_id(conf)?, &mut |path, entry| {
         if let Some(Content::Symlink { target }) = entry.leaf().map(|leaf| &leaf.content)
             && target.starts_with(b"/")
         {

@@ -3,7 +3,6 @@
 //! systemd reads both at the next login, so nothing needs to be asked of it now. Each root has its own unit.
 
 use crate::atomic_file::replace_file;
-use crate::error::{Error, Kind, Result};
 use crate::root::make_folder;
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,6 +10,7 @@ use std::io::ErrorKind;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{DirBuilderExt, symlink};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
 
 const UNIT: &str = "wizefs.service";
 /// Paths of a running or installed systemd. Its folder of units proves nothing, because packages create that, ours too.
@@ -19,7 +19,7 @@ const SYSTEMD: [&str; 3] = ["run/systemd/system", "usr/lib/systemd/systemd", "li
 const ENABLED: &str = "default.target.wants";
 
 /// Whether this machine has systemd.
-pub(crate) fn has_systemd() -> bool {
+pub fn has_systemd() -> bool {
     has_systemd_below(Path::new("/"))
 }
 
@@ -72,7 +72,7 @@ fn unit_name(units: &Path, root: &Path) -> String {
 }
 
 /// The other roots that start at the login of this user.
-pub(crate) fn other_roots(root: &Path) -> Vec<PathBuf> {
+pub fn other_roots(root: &Path) -> Vec<PathBuf> {
     let roots = units().map(|units| enabled_roots(&units)).unwrap_or_default();
     roots.into_values().filter(|other| resolved(other) != resolved(root)).collect()
 }
@@ -84,7 +84,7 @@ fn root_in(unit: &str) -> Option<PathBuf> {
 }
 
 /// Whether the node of this root starts at the login of this user; `None` if this machine has no systemd.
-pub(crate) fn is_on(root: &Path) -> Option<bool> {
+pub fn is_on(root: &Path) -> Option<bool> {
     units().map(|units| is_enabled(&units, &unit_name(&units, root)))
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn is_on(root: &Path) -> Option<bool> {
 ///
 /// # Errors
 /// [`Kind::Unsupported`] without systemd; [`Kind::ConfigSave`] if the files cannot be written; [`Kind::Root`].
-pub(crate) fn set(root: &Path, on: bool) -> Result<()> {
+pub fn set(root: &Path, on: bool) -> Result<()> {
     let units = units().ok_or_else(|| {
         let error = Error::new(Kind::Unsupported, "this machine has no systemd, which would start wizefs at login");
         error.hint("add this to what your desktop starts: wizefs node")

@@ -1,8 +1,6 @@
 //! Reads and changes `<root>/node.conf`. No other code opens it.
 
 use super::{check_values, save, unreadable};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
 use crate::text_file;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -10,18 +8,17 @@ use serde_json::{Map, Value, json};
 use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 
 /// The name of the file in the root.
-pub(crate) const NAME: &str = "node.conf";
-
+pub const NAME: &str = "node.conf";
 /// The mode of a new file. A file that is changed gets no wider one.
 const MODE: u32 = 0o644;
-
 /// The default for `witness-every`, in minutes.
 const WITNESS_EVERY: u32 = 60;
-
 /// The default for `verify-every`, in days.
-pub(crate) const VERIFY_EVERY: u32 = 30;
+pub const VERIFY_EVERY: u32 = 30;
 
 /// One change at a time. The lock of the root folder keeps other processes away.
 static CHANGING: Mutex<()> = Mutex::new(());
@@ -57,38 +54,38 @@ pub(super) struct File {
 /// The TURN server for calls.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Relay {
-    pub(crate) url: String,
+pub struct Relay {
+    pub url: String,
     /// A relative path is below the root.
     #[serde(alias = "secret_file")]
-    pub(crate) secret_file: PathBuf,
+    pub secret_file: PathBuf,
     #[serde(default)]
-    pub(crate) always: bool,
+    pub always: bool,
 }
 
 /// Somebody who is asked to confirm the time of the log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Witness {
-    pub(crate) name: String,
-    pub(crate) url: String,
+pub struct Witness {
+    pub name: String,
+    pub url: String,
     /// The roots of an authority, as PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) ca: Option<String>,
+    pub ca: Option<String>,
     /// The verifier key of a cosigner.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) key: Option<String>,
+    pub key: Option<String>,
 }
 
 /// The settings about witnesses.
-pub(crate) struct Witnesses {
-    pub(crate) all: Vec<Witness>,
+pub struct Witnesses {
+    pub all: Vec<Witness>,
     /// The fewest minutes between two rounds.
-    pub(crate) every: u32,
+    pub every: u32,
 }
 
 /// A setting that wizefs itself changes.
-pub(crate) enum Setting<'a> {
+pub enum Setting<'a> {
     /// `None` removes it.
     PeerListen(Option<SocketAddr>),
     Mount(&'a [BucketName]),
@@ -137,34 +134,34 @@ fn parse(path: &Path, text: &[u8]) -> Result<File> {
 }
 
 /// Check the syntax and the values.
-pub(crate) fn check(root: &Path) -> Result<()> {
+pub fn check(root: &Path) -> Result<()> {
     check_values(root, &read(root)?)
 }
 
 /// Whether this content would pass [`check`].
-pub(crate) fn is_valid(text: &[u8]) -> bool {
+pub fn is_valid(text: &[u8]) -> bool {
     parse(Path::new(NAME), text).is_ok_and(|file| check_values(Path::new(""), &file).is_ok())
 }
 
 /// The files with secrets that this content names. A relative path is below the root.
-pub(crate) fn secret_files(text: &[u8]) -> Vec<PathBuf> {
+pub fn secret_files(text: &[u8]) -> Vec<PathBuf> {
     // An invalid content names none.
     let File { token_file, relay, .. } = parse(Path::new(NAME), text).unwrap_or_default();
     token_file.into_iter().chain(relay.map(|relay| relay.secret_file)).collect()
 }
 
 /// Replace all settings, so that the node takes no port, mountpoint or witness of the root that they were for.
-pub(crate) fn reset_without_ports(root: &Path) -> Result<()> {
+pub fn reset_without_ports(root: &Path) -> Result<()> {
     super::save(&path(root), b"{\"listen\": \"off\", \"grpc-listen\": \"off\"}\n", 0o644)
 }
 
 /// Where [`set_aside_if_invalid`] leaves the file.
-pub(crate) fn invalid_path(root: &Path) -> PathBuf {
+pub fn invalid_path(root: &Path) -> PathBuf {
     root.join("node.conf.invalid")
 }
 
 /// Replace a file that cannot be understood by the defaults.
-pub(crate) fn set_aside_if_invalid(root: &Path) -> Result<()> {
+pub fn set_aside_if_invalid(root: &Path) -> Result<()> {
     match check(root) {
         Err(error) if error.kind == Kind::ConfigParse => {}
         other => return other,
@@ -176,33 +173,33 @@ pub(crate) fn set_aside_if_invalid(root: &Path) -> Result<()> {
     change(root, &[Setting::RecordWho(true)])
 }
 
-pub(crate) fn relay(root: &Path) -> Result<Option<Relay>> {
+pub fn relay(root: &Path) -> Result<Option<Relay>> {
     read(root).map(|file| file.relay)
 }
 
 /// The buckets that are mounted at each start.
-pub(crate) fn mounts(root: &Path) -> Result<Vec<BucketName>> {
+pub fn mounts(root: &Path) -> Result<Vec<BucketName>> {
     read(root).map(|file| file.mount)
 }
 
-pub(crate) fn witnesses(root: &Path) -> Result<Witnesses> {
+pub fn witnesses(root: &Path) -> Result<Witnesses> {
     read(root).map(|file| Witnesses { all: file.witnesses, every: file.witness_every.unwrap_or(WITNESS_EVERY) })
 }
 
 /// Whether the node records who makes a change.
-pub(crate) fn records_who(root: &Path) -> Result<bool> {
+pub fn records_who(root: &Path) -> Result<bool> {
     read(root).map(|file| file.record_who.unwrap_or(true))
 }
 
 /// Whether the file gives this setting a value.
-pub(crate) fn has(root: &Path, name: &str) -> Result<bool> {
+pub fn has(root: &Path, name: &str) -> Result<bool> {
     let path = path(root);
     let settings = settings(&content(&path)?).map_err(|problem| unreadable(&path, &problem))?;
     Ok(settings.get(name).is_some_and(|value| !value.is_null()))
 }
 
 /// Change these settings, and keep all others. If nothing changes, the file stays as its owner saved it.
-pub(crate) fn change(root: &Path, changes: &[Setting<'_>]) -> Result<()> {
+pub fn change(root: &Path, changes: &[Setting<'_>]) -> Result<()> {
     let _one_at_a_time = CHANGING.lock();
     let path = path(root);
     let old = settings(&content(&path)?).map_err(|problem| unreadable(&path, &problem))?;

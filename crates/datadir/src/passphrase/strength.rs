@@ -1,19 +1,18 @@
 //! Finds new passphrases that are weak, or are not the secret that their owner has meant. Existing ones are never judged.
 
-use crate::error::{Error, Kind, Result};
-use crate::warning::{self, Warning};
 use std::collections::BTreeSet;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::{self, Warning};
 
 /// A passphrase with fewer characters is weak. `ui/src/screens/passphrase.tsx` has the same limits.
 const LENGTH_MIN: usize = 12;
 /// So is one with fewer different characters.
 const DIFFERENT_MIN: usize = 5;
-
 pub(super) const NO_SHELL: &str =
     "--extpass uses no shell, so quotes, variables and pipes are plain characters: put the command into a script";
 
 /// The warning for a new passphrase that is easy to guess.
-pub(crate) fn weakness(passphrase: &[u8]) -> Option<Warning> {
+pub fn weakness(passphrase: &[u8]) -> Option<Warning> {
     let text = zeroize::Zeroizing::new(String::from_utf8_lossy(passphrase).into_owned());
     let text = text.trim();
     if text.chars().count() < LENGTH_MIN {
@@ -31,7 +30,7 @@ pub(super) fn has_shell_syntax(command: &str) -> bool {
 ///
 /// # Errors
 /// [`Kind::Passphrase`] if a shell would insert a secret there, because its name would become the passphrase.
-pub(super) fn check_command(command: &str) -> Result<Option<&'static str>> {
+pub fn check_command(command: &str) -> Result<Option<&'static str>> {
     if command.contains(['$', '`']) {
         let text = "--extpass uses no shell, so nothing would replace the words with $ or ` in it";
         return Err(Error::new(Kind::Passphrase, text).hint("use --extpass 'printenv NAME', or a script"));
@@ -43,7 +42,7 @@ pub(super) fn check_command(command: &str) -> Result<Option<&'static str>> {
 ///
 /// # Errors
 /// [`Kind::Passphrase`] if the secret is probably in the rest: the line is weak, or is the heading or comment of a key file.
-pub(super) fn check_first_line(line: &[u8], from: &str) -> Result<String> {
+pub fn check_first_line(line: &[u8], from: &str) -> Result<String> {
     let text = format!("only the first line of {from} is the passphrase");
     let is_heading =
         [&b"----"[..], b"# ", b"PuTTY-User-Key-File", b"untrusted comment:"].iter().any(|it| line.starts_with(it));

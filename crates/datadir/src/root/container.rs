@@ -1,24 +1,24 @@
 //! A root whose node is kept running by the first process of a container, `packaging/container/wizefs-container`.
 
 use super::Root;
-use crate::error::{Error, Kind, Result};
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// That process holds the lock of this file.
 const FILE: &str = "container.lock";
 
 /// Whether a container has this root.
-pub(crate) fn has(root: &Root) -> bool {
+pub fn has(root: &Root) -> bool {
     let is_held = |file: File| flock(&file, FlockOperation::NonBlockingLockShared) == Err(Errno::WOULDBLOCK);
     File::open(root.path().join(FILE)).is_ok_and(is_held)
 }
 
 /// While this lives, the container starts no node. It takes the lock of the root folder itself for that.
-pub(crate) struct Pause {
+pub struct Pause {
     _folder: File,
 }
 
@@ -26,7 +26,7 @@ pub(crate) struct Pause {
 ///
 /// # Errors
 /// [`Kind::Root`] if the root folder cannot be locked.
-pub(crate) fn pause(root: &Root) -> Result<Option<Pause>> {
+pub fn pause(root: &Root) -> Result<Option<Pause>> {
     if !has(root) {
         return Ok(None);
     }
@@ -40,7 +40,7 @@ pub(crate) fn pause(root: &Root) -> Result<Option<Pause>> {
 ///
 /// # Errors
 /// [`Kind::Usage`].
-pub(crate) fn expect_volume(root: &Root, path: &Path, what: &str) -> Result<()> {
+pub fn expect_volume(root: &Root, path: &Path, what: &str) -> Result<()> {
     let device = |path: &Path| path.ancestors().find_map(|above| Some(above.metadata().ok()?.dev()));
     if !has(root) || device(path) != device(Path::new("/")) {
         return Ok(());

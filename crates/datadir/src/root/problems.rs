@@ -1,22 +1,21 @@
 //! The problems of a root folder that need no node: free space, and who can use its keys.
 
 use super::Root;
-use crate::error::{Error, Kind, Result};
-use crate::name::pasted;
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::terminal::size;
 use rustix::fs::{StatVfs, statvfs};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_api::quantity::size;
 
 /// The ledger reserves this much for removes, and refuses everything else below it.
 const RESERVE: u64 = 64 << 20;
 /// Less free space than this may be used up soon.
 const LITTLE: u64 = 1 << 30;
 
-pub(crate) fn inspect(root: &Root) -> Vec<Problem> {
+pub fn inspect(root: &Root) -> Vec<Problem> {
     let mut found = Vec::new();
 
     match disk_of(root) {
@@ -41,18 +40,18 @@ pub(crate) fn inspect(root: &Root) -> Vec<Problem> {
 }
 
 /// The disk on which the root is, or will be.
-pub(crate) fn disk_of(root: &Root) -> Result<StatVfs> {
+pub fn disk_of(root: &Root) -> Result<StatVfs> {
     let place = root.path().ancestors().find(|folder| folder.exists()).unwrap_or(root.path());
     statvfs(place).map_err(|e| Error::io(Kind::Failed, place.display(), &e.into()).hint("df -h"))
 }
 
-pub(crate) fn free_bytes(disk: &StatVfs) -> u64 {
+pub fn free_bytes(disk: &StatVfs) -> u64 {
     disk.f_bavail.saturating_mul(disk.f_frsize)
 }
 
 /// The problem of the disk of a bucket, or of the root if `bucket` is empty. Below `full` free bytes, that is an error. Below
 /// `little` it is a warning, and also below 5 % of the disk, up to 10 GiB.
-pub(crate) fn space(disk: &StatVfs, bucket: &str, full: u64, little: u64) -> Option<Problem> {
+pub fn space(disk: &StatVfs, bucket: &str, full: u64, little: u64) -> Option<Problem> {
     let owner = if bucket.is_empty() { "the root folder" } else { bucket };
     let problem = |state: &str, remedy: &str| {
         Problem::new(Code::DISK_SPACE, bucket, format!("the disk of {owner} {state}"), remedy)
@@ -71,7 +70,7 @@ pub(crate) fn space(disk: &StatVfs, bucket: &str, full: u64, little: u64) -> Opt
 }
 
 /// The keys, their folder and the ledger if others have access, each with the mode that it should have.
-pub(crate) fn exposed_keys(root: &Root) -> Result<Vec<(PathBuf, u32)>> {
+pub fn exposed_keys(root: &Root) -> Result<Vec<(PathBuf, u32)>> {
     let folder = root.wallets();
     let unreadable = |e: io::Error| {
         Error::io(Kind::Failed, format!("{} cannot be read", folder.display()), &e)

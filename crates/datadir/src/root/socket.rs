@@ -3,12 +3,12 @@
 //! Only its owner may connect. It is reached through an open descriptor of the root folder, so that the path may be longer than a
 //! socket address (108 bytes).
 
-use crate::error::{Error, Kind, Result};
 use rustix::fs::{Mode, OFlags, fchmod, open};
 use rustix::net::{AddressFamily, SocketAddrUnix, SocketFlags, SocketType, bind, listen, socket_with};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
 
 const NAME: &str = "node.sock";
 
@@ -16,7 +16,7 @@ const NAME: &str = "node.sock";
 ///
 /// # Errors
 /// [`Kind::Root`] if the socket cannot be created.
-pub(crate) fn listen_on(root: &(impl AsRef<Path> + ?Sized)) -> Result<UnixListener> {
+pub fn listen_on(root: &(impl AsRef<Path> + ?Sized)) -> Result<UnixListener> {
     let root = root.as_ref();
     let failed = |what: &str, e: std::io::Error| {
         Error::io(Kind::Root, format!("cannot {what} {}", root.join(NAME).display()), &e)
@@ -38,7 +38,7 @@ pub(crate) fn listen_on(root: &(impl AsRef<Path> + ?Sized)) -> Result<UnixListen
 }
 
 /// Remove the socket so that commands no longer find this node.
-pub(crate) fn remove(root: &(impl AsRef<Path> + ?Sized)) {
+pub fn remove(root: &(impl AsRef<Path> + ?Sized)) {
     let root = root.as_ref();
     if let Err(e) = std::fs::remove_file(root.join(NAME)) {
         tracing::debug!(error = %e, "node.sock was gone already");
@@ -49,7 +49,7 @@ pub(crate) fn remove(root: &(impl AsRef<Path> + ?Sized)) {
 ///
 /// # Errors
 /// [`Kind::Unauthorised`] if the node belongs to another user, [`Kind::Unreachable`] for anything unexpected.
-pub(crate) fn connect(root: &(impl AsRef<Path> + ?Sized)) -> Result<Option<UnixStream>> {
+pub fn connect(root: &(impl AsRef<Path> + ?Sized)) -> Result<Option<UnixStream>> {
     let root = root.as_ref();
     let connected = open_root(root).and_then(|folder| UnixStream::connect(short_path(&folder)));
     match connected {

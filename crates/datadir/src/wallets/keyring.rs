@@ -4,12 +4,12 @@
 
 use super::{Kept, failed, list, save};
 use crate::atomic_file::Replacement;
-use crate::error::{Error, Kind, Result};
 use crate::root::Root;
 use std::fs::{self, DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::{PublicKey, Wallet, WalletFile};
 use zeroize::Zeroizing;
 
@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 const FOLDER: &str = ".keys";
 
 /// The keys of one wallet.
-pub(crate) struct Keyring {
+pub struct Keyring {
     folder: PathBuf,
     /// The wallet's own file.
     file: PathBuf,
@@ -25,17 +25,17 @@ pub(crate) struct Keyring {
 
 impl Keyring {
     /// The keyring of the wallet with this name.
-    pub(crate) fn of(root: &Root, name: &str) -> Keyring {
+    pub fn of(root: &Root, name: &str) -> Keyring {
         Keyring { folder: root.wallets().join(FOLDER).join(name), file: root.wallets().join(name) }
     }
 
     /// The wallets that may have a keyring.
-    pub(crate) fn wallets(root: &Root) -> Result<Vec<Kept>> {
+    pub fn wallets(root: &Root) -> Result<Vec<Kept>> {
         if root.wallets().join(FOLDER).exists() { list(root) } else { Ok(Vec::new()) }
     }
 
     /// Keep a key durably.
-    pub(crate) fn add(&self, key: &Wallet, passphrase: Option<&[u8]>) -> Result<()> {
+    pub fn add(&self, key: &Wallet, passphrase: Option<&[u8]>) -> Result<()> {
         let made = DirBuilder::new().recursive(true).mode(0o700).create(&self.folder);
         made.and_then(|()| self.sync_folders()).map_err(|e| self.cannot_save(&e))?;
         match save(key, &self.path(key.public()), passphrase) {
@@ -45,13 +45,13 @@ impl Keyring {
     }
 
     /// The keys that can be read without a passphrase.
-    pub(crate) fn plain_keys(&self) -> Vec<Wallet> {
+    pub fn plain_keys(&self) -> Vec<Wallet> {
         let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
         entries.filter_map(|entry| Wallet::load(&entry.path()).ok()).collect()
     }
 
     /// Replace the wallet's file by this key in one step. If the key was made elsewhere, the file stays as it is.
-    pub(crate) fn install(&self, key: &PublicKey) -> Result<()> {
+    pub fn install(&self, key: &PublicKey) -> Result<()> {
         let (source, copy) = (self.path(key), self.folder.join(".copy"));
         if !source.exists() || WalletFile::read(&source).map_err(failed)?.public() != *key {
             return Ok(());

@@ -17,11 +17,9 @@ use super::table::{self, AUDIT_HEAD};
 use super::times::Dated;
 use super::trail::{Stored, Trail};
 use super::{
-    AUDIT, BAG_INFO, BAGIT, FILES, GROWTH, LOG, MANIFEST, NAMES, PROOF, REPORT, SIGNATURE, STAMP, STATED, TAG_MANIFEST,
+    AUDIT, BAG_INFO, BAGIT, FILES, Format, GROWTH, LOG, MANIFEST, NAMES, PROOF, REPORT, SIGNATURE, STAMP, STATED,
+    Source, TAG_MANIFEST, invalid,
 };
-use super::{Format, Source, invalid};
-use crate::api::{self, InvalidPackage, PackageFacts, PackageVerdict};
-use crate::error::{Kind, Result};
 use crate::proof_check::{self, Dates, Trusted};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -32,12 +30,14 @@ use sha2::{Digest, Sha256};
 use signers::Signers;
 use statements::Statements;
 use std::collections::{BTreeMap, HashMap, HashSet};
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::{self as api, InvalidPackage, PackageFacts, PackageVerdict};
 use wizefs_ledger::Transaction;
 
 /// The longest line of a manifest or a table, in bytes. Two paths that are all escaped fit.
 const MAX_LINE: usize = 256 * 1024;
 
-pub(crate) enum Outcome {
+pub enum Outcome {
     /// The signer may be untrusted, and contents may be left out.
     Valid(Box<PackageVerdict>),
     Invalid(InvalidPackage),
@@ -63,7 +63,7 @@ struct History {
 ///
 /// # Errors
 /// A file cannot be read.
-pub(crate) fn check(source: &Source, trusted: &Trusted, progress: &(dyn Fn(u64) + Sync)) -> Result<Outcome> {
+pub fn check(source: &Source, trusted: &Trusted, progress: &(dyn Fn(u64) + Sync)) -> Result<Outcome> {
     let files = Inventory::new(source, progress);
     let (tags, is_well_formed) = files.manifest(TAG_MANIFEST)?;
     for (name, sha256) in &tags {

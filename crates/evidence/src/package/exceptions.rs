@@ -2,8 +2,8 @@
 //!
 //! `summary` derives exceptions from the rows. The exporter signs those that only it knows, in `evidence/stated.txt`.
 
-use crate::api::Exception;
 use std::collections::BTreeMap;
+use wizefs_api::Exception;
 
 /// The most items of one exception that are shown to people.
 const MAX_SHOWN: usize = 100;
@@ -12,7 +12,7 @@ macro_rules! codes {
     ($($code:ident $name:literal $text:literal,)*) => {
         /// The kinds of exceptions, in the order of the list.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-        pub(crate) enum Code { $($code),* }
+        pub enum Code { $($code),* }
 
         const CODES: &[(Code, &str, &str)] = &[$((Code::$code, $name, $text)),*];
     };
@@ -63,7 +63,7 @@ codes! {
 }
 
 impl Code {
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         CODES[self as usize].1
     }
 }
@@ -76,41 +76,41 @@ struct Found {
 
 /// The exceptions so far. Each item is one line, as [`super::table::shown`] makes it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Exceptions(BTreeMap<Code, Found>);
+pub struct Exceptions(BTreeMap<Code, Found>);
 
 impl Exceptions {
-    pub(crate) fn add(&mut self, code: Code, count: u64, items: impl IntoIterator<Item = String>) {
+    pub fn add(&mut self, code: Code, count: u64, items: impl IntoIterator<Item = String>) {
         let found = self.0.entry(code).or_default();
         found.count = found.count.saturating_add(count);
         found.items.extend(items);
     }
 
     /// Add an exception that counts nothing, if it applies.
-    pub(crate) fn flag(&mut self, code: Code, applies: bool) {
+    pub fn flag(&mut self, code: Code, applies: bool) {
         if applies {
             self.add(code, 0, None);
         }
     }
 
     /// Add an exception without items, unless its count is 0.
-    pub(crate) fn count(&mut self, code: Code, count: u64) {
+    pub fn count(&mut self, code: Code, count: u64) {
         if count > 0 {
             self.add(code, count, None);
         }
     }
 
     /// Add items, each of which counts once.
-    pub(crate) fn list(&mut self, code: Code, items: impl IntoIterator<Item = String>) {
+    pub fn list(&mut self, code: Code, items: impl IntoIterator<Item = String>) {
         for item in items {
             self.add(code, 1, [item]);
         }
     }
 
-    pub(crate) fn has(&self, code: Code) -> bool {
+    pub fn has(&self, code: Code) -> bool {
         self.0.contains_key(&code)
     }
 
-    pub(crate) fn items(&self, code: Code) -> &[String] {
+    pub fn items(&self, code: Code) -> &[String] {
         self.0.get(&code).map_or(&[], |found| &found.items)
     }
 
@@ -121,7 +121,7 @@ impl Exceptions {
     }
 
     /// The text of `evidence/stated.txt`.
-    pub(crate) fn to_text(&self) -> String {
+    pub fn to_text(&self) -> String {
         let mut text = String::new();
         for (code, found) in &self.0 {
             text += &format!("{} {}\n", code.name(), found.count);
@@ -131,7 +131,7 @@ impl Exceptions {
     }
 
     /// Add a line of that text. None if it is malformed.
-    pub(crate) fn read(&mut self, line: &[u8]) -> Option<()> {
+    pub fn read(&mut self, line: &[u8]) -> Option<()> {
         let (word, rest) = str::from_utf8(line).ok()?.strip_suffix('\n')?.split_once(' ')?;
         let name = word.strip_suffix(':').unwrap_or(word);
         let (code, ..) = CODES.iter().find(|(_, known, _)| *known == name)?;
@@ -154,7 +154,7 @@ impl Exceptions {
 }
 
 /// The first items, and how many more there are.
-pub(crate) fn shortened(items: &[String]) -> Vec<String> {
+pub fn shortened(items: &[String]) -> Vec<String> {
     let (first, rest) = items.split_at(items.len().min(MAX_SHOWN));
     first.iter().cloned().chain((!rest.is_empty()).then(|| format!("and {} more", rest.len()))).collect()
 }

@@ -2,25 +2,25 @@
 
 use super::invalid;
 use super::moved::Moved;
-use crate::error::Result;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::collections::BTreeSet;
+use wizefs_api::error::Result;
 use wizefs_ledger::Hash;
 
-pub(crate) const FIRST_LINE: &str = "wizefs.invalid/excerpt@v2\n";
+pub const FIRST_LINE: &str = "wizefs.invalid/excerpt@v2\n";
 pub(super) const FIRST_LINE_OF_FORMAT_1: &str = "wizefs.invalid/excerpt@v1\n";
 /// The longest line, in bytes, with its end.
 pub(super) const MAX_LINE: usize = 1_000_001;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DateKind {
+pub enum DateKind {
     Voters,
     Anchor,
 }
 
 impl DateKind {
-    pub(crate) const ALL: [DateKind; 2] = [DateKind::Voters, DateKind::Anchor];
+    pub const ALL: [DateKind; 2] = [DateKind::Voters, DateKind::Anchor];
 
     fn word(self) -> &'static str {
         match self {
@@ -30,19 +30,19 @@ impl DateKind {
     }
 
     /// What the tables call it. The name of a witness has no brackets.
-    pub(crate) fn label(self) -> String {
+    pub fn label(self) -> String {
         format!("({})", self.word())
     }
 }
 
 /// The stake line or the anchor line of the log so far.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Date {
-    pub(crate) kind: DateKind,
+pub struct Date {
+    pub kind: DateKind,
     /// The time for the tables, in seconds since 1970.
-    pub(crate) second: u64,
+    pub second: u64,
     /// A signature line, with its end.
-    pub(crate) line: String,
+    pub line: String,
 }
 
 pub(super) fn number(digits: &str) -> Option<u64> {
@@ -51,7 +51,7 @@ pub(super) fn number(digits: &str) -> Option<u64> {
 
 /// A line after the first.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Line {
+pub enum Line {
     Entry(Vec<u8>),
     Skip(u64, Hash),
     Date(Date),
@@ -59,7 +59,7 @@ pub(crate) enum Line {
 }
 
 impl Line {
-    pub(crate) fn to_text(&self) -> String {
+    pub fn to_text(&self) -> String {
         match self {
             Line::Entry(bytes) => format!("entry {}\n", STANDARD.encode(bytes)),
             Line::Skip(count, hash) => format!("skip {count} {}\n", STANDARD.encode(hash.0)),
@@ -89,10 +89,7 @@ impl Line {
 
 /// The lines of an excerpt with these entries, which end at each of these sizes. Each is its first index, and the number of entries
 /// that it skips.
-pub(crate) fn plan<'a>(
-    entries: &'a BTreeSet<u64>,
-    sizes: &'a BTreeSet<u64>,
-) -> impl Iterator<Item = (u64, Option<u64>)> {
+pub fn plan<'a>(entries: &'a BTreeSet<u64>, sizes: &'a BTreeSet<u64>) -> impl Iterator<Item = (u64, Option<u64>)> {
     let mut next = 0;
     std::iter::from_fn(move || {
         let size = sizes.range(next + 1..).next()?;

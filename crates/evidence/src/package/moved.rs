@@ -8,15 +8,15 @@ pub(crate) const UNLOGGED: u64 = u64::MAX;
 
 /// An entry that has arrived in the part, or has left it.
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Moved {
+pub struct Moved {
     /// What the next change of the entry names as its `prior` or `source`.
-    pub(crate) txid: TxId,
+    pub txid: TxId,
     /// The author of the move and the mark of its transaction, which together name the record of its actors.
-    pub(crate) author: PublicKey,
-    pub(crate) mark: [u8; 8],
-    pub(crate) time_us: u64,
+    pub author: PublicKey,
+    pub mark: [u8; 8],
+    pub time_us: u64,
     /// The effect on the part. It has one path.
-    pub(crate) change: FileBody,
+    pub change: FileBody,
 }
 
 impl Moved {
@@ -27,7 +27,7 @@ impl Moved {
         has_one_path.then_some(moved)
     }
 
-    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+    pub fn to_bytes(&self) -> Vec<u8> {
         borsh::to_vec(self).expect("invariant: writing to a vector does not fail")
     }
 

@@ -53,7 +53,7 @@ fn numbered(name: &str, number: u64) -> String {
 }
 
 /// The name of the folder at the top of an archive with this name.
-pub(crate) fn top_folder(stem: &[u8]) -> String {
+pub fn top_folder(stem: &[u8]) -> String {
     let mut level = Level::default();
     level.enter(stem);
     level.name
@@ -78,7 +78,7 @@ pub(super) fn is_name_of(name: &str, path: &[u8]) -> bool {
 
 /// Gives names to paths. All paths in a folder must come one after the other.
 #[derive(Default)]
-pub(crate) struct Namer {
+pub struct Namer {
     /// The components of the last path.
     levels: Vec<Level>,
 }
@@ -94,7 +94,7 @@ struct Level {
 }
 
 impl Namer {
-    pub(crate) fn name(&mut self, path: &[u8]) -> String {
+    pub fn name(&mut self, path: &[u8]) -> String {
         let mut name = DATA.to_owned();
         for (depth, component) in path.split(|byte| *byte == b'/').enumerate() {
             if self.levels.get(depth).is_none_or(|level| level.component != component) {

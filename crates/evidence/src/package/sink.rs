@@ -1,8 +1,6 @@
 //! Where the files of a package go: into a zip archive, or into a folder.
 
 use super::names::DATA;
-use crate::api::PackageFile;
-use crate::error::{Error, Kind, Result};
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use jiff::Timestamp;
@@ -12,6 +10,8 @@ use std::fs::File;
 use std::io::{self, BufWriter, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use wizefs_api::PackageFile;
+use wizefs_api::error::{Error, Kind, Result};
 use zip::write::{FileOptions, StreamWriter};
 use zip::{AesMode, CompressionMethod, DateTime, ZipWriter};
 
@@ -27,7 +27,7 @@ const SAMPLE_BYTES: usize = 16 * 1024;
 const LEVEL: u8 = 2;
 
 /// Takes the files of a package, one after the other.
-pub(crate) trait Sink {
+pub trait Sink {
     /// Begin with the next file. The one before it is complete.
     fn begin(&mut self, file: &PackageFile) -> io::Result<()>;
 
@@ -39,7 +39,7 @@ pub(crate) trait Sink {
 }
 
 /// Refuse a passphrase that the recipient could not use.
-pub(crate) fn check_passphrase(passphrase: &[u8]) -> Result<()> {
+pub fn check_passphrase(passphrase: &[u8]) -> Result<()> {
     let problem = match passphrase.len() {
         0 => "the passphrase is empty".to_owned(),
         1..=MAX_PASSPHRASE => return Ok(()),
@@ -49,7 +49,7 @@ pub(crate) fn check_passphrase(passphrase: &[u8]) -> Result<()> {
 }
 
 /// Writes nothing more when it is closed. The crate completes an archive that is dropped, which would hide a failure.
-pub(crate) struct Closable<W: Write> {
+pub struct Closable<W: Write> {
     inner: BufWriter<W>,
     is_closed: Rc<Cell<bool>>,
     /// The crate asks for it with each member, and also after the end.
@@ -87,10 +87,10 @@ impl<W: Write + Seek> Seek for Closable<W> {
 }
 
 /// An archive that is streamed. An encrypted one must be, because the crate otherwise shows the CRC of each content.
-pub(crate) type Archive<'a, W> = Zip<'a, StreamWriter<Closable<W>>>;
+pub type Archive<'a, W> = Zip<'a, StreamWriter<Closable<W>>>;
 
 /// A zip archive.
-pub(crate) struct Zip<'a, W: Write + Seek> {
+pub struct Zip<'a, W: Write + Seek> {
     zip: Option<ZipWriter<W>>,
     /// Whether a member may be stored without compression.
     may_store: bool,
@@ -111,7 +111,7 @@ fn is_compressible(sample: &[u8]) -> bool {
 }
 
 impl<'a, W: Write> Archive<'a, W> {
-    pub(crate) fn new(inner: W, top: &'a str, passphrase: Option<&'a [u8]>) -> Archive<'a, W> {
+    pub fn new(inner: W, top: &'a str, passphrase: Option<&'a [u8]>) -> Archive<'a, W> {
         let mut archive = Archive::plain(inner);
         (archive.top, archive.passphrase) = (Some(top), passphrase);
         // Java cannot stream a stored member whose size follows it. It reads no encrypted archive anyway.
@@ -120,7 +120,7 @@ impl<'a, W: Write> Archive<'a, W> {
     }
 
     /// An archive that is no bag.
-    pub(crate) fn plain(inner: W) -> Archive<'a, W> {
+    pub fn plain(inner: W) -> Archive<'a, W> {
         let is_closed = Rc::default();
         let out = Closable::buffered(inner, &is_closed);
         Zip::of(ZipWriter::new_stream(out), is_closed, None)
@@ -129,7 +129,7 @@ impl<'a, W: Write> Archive<'a, W> {
 
 impl<'a> Zip<'a, Closable<&'a File>> {
     /// A bag with the sizes in its local headers.
-    pub(crate) fn in_file(file: &'a File, top: &'a str) -> Self {
+    pub fn in_file(file: &'a File, top: &'a str) -> Self {
         let is_closed = Rc::default();
         let out = Closable::buffered(file, &is_closed);
         Zip::of(ZipWriter::new(out), is_closed, Some(top))
@@ -142,7 +142,7 @@ impl<'a, W: Write + Seek> Zip<'a, W> {
     }
 
     /// Add a folder, or a symbolic link to `target`.
-    pub(crate) fn add_name(&mut self, name: &str, mtime_ns: Option<i64>, target: Option<&str>) -> io::Result<()> {
+    pub fn add_name(&mut self, name: &str, mtime_ns: Option<i64>, target: Option<&str>) -> io::Result<()> {
         self.start_member()?;
         let options = FileOptions::<()>::default().last_modified_time(self.time(mtime_ns));
         match target {
@@ -213,7 +213,7 @@ impl<W: Write + Seek> Sink for Zip<'_, W> {
 }
 
 /// A new, empty folder.
-pub(crate) struct Folder<'a> {
+pub struct Folder<'a> {
     top: &'a Path,
     /// The folder of the last file.
     made: PathBuf,
@@ -222,7 +222,7 @@ pub(crate) struct Folder<'a> {
 }
 
 impl<'a> Folder<'a> {
-    pub(crate) fn new(top: &'a Path) -> Folder<'a> {
+    pub fn new(top: &'a Path) -> Folder<'a> {
         Folder { top, made: top.to_owned(), open: None }
     }
 

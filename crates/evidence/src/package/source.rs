@@ -3,8 +3,6 @@
 use super::litter::is_system_name;
 use super::names::composed;
 use super::{BAGIT, PROOF, invalid};
-use crate::error::{Error, Kind, Result};
-use crate::passphrase::{Passphrase, Secret};
 use crate::proof_check::missing;
 use sha2::{Digest, Sha256};
 use std::collections::HashMap;
@@ -13,11 +11,12 @@ use std::io::Read;
 use std::ops::ControlFlow;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::passphrase::{Passphrase, Secret};
 use wizefs_zip::ZipError;
 use wizefs_zip::reader::{Member, strict};
 
 const PIECE_BYTES: usize = 256 * 1024;
-
 /// Begins the name of what lies beside the package.
 pub(super) const BESIDE: &str = "../";
 
@@ -40,7 +39,7 @@ pub(super) struct Item {
 
 /// An open package.
 #[derive(Default)]
-pub(crate) struct Source {
+pub struct Source {
     pub(super) items: Vec<Item>,
     /// The numbers of the items that may have each name.
     numbers: HashMap<String, Vec<usize>>,
@@ -124,7 +123,7 @@ fn relative(path: &str, top: &str) -> String {
 
 impl Source {
     /// `passphrase` is asked only for an encrypted archive. The package may lie in further folders.
-    pub(crate) fn open(path: &Path, passphrase: &dyn Fn() -> Result<Passphrase>) -> Result<Source> {
+    pub fn open(path: &Path, passphrase: &dyn Fn() -> Result<Passphrase>) -> Result<Source> {
         let mut source = match std::fs::metadata(path).map_err(|e| missing(path, &e))? {
             found if found.is_dir() => open_folder(path)?,
             found if found.is_file() => open_archive(path, passphrase)?,
@@ -163,14 +162,14 @@ impl Source {
     }
 
     /// The text of the proof that signs it.
-    pub(crate) fn proof(&self) -> Result<String> {
+    pub fn proof(&self) -> Result<String> {
         self.text(PROOF)
     }
 
     /// A proof, as mail or an editor may have saved it.
     pub(super) fn text(&self, name: &str) -> Result<String> {
         // UTF-16 needs more room.
-        self.whole(name, 4 * wizefs_ledger::checkpoint::MAX_NOTE).map(|bytes| crate::text_file::tidy(&bytes))
+        self.whole(name, 4 * wizefs_ledger::checkpoint::MAX_NOTE).map(|bytes| wizefs_datadir::text_file::tidy(&bytes))
     }
 
     /// All that may have this name.

@@ -7,15 +7,15 @@ use super::table::{self, unguarded};
 use super::times::Times;
 use super::trail::{Row, Trail};
 use super::tree::{Entry, Put};
-use crate::api::PackageFacts;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use wizefs_api::PackageFacts;
 use wizefs_ledger::TreePath;
 
 const DAY_SECONDS: u64 = 86_400;
 /// The reasons that an exporter may give for a missing content.
 const REASONS: [Code; 4] = [Code::Excluded, Code::Trashed, Code::Damaged, Code::NotKept];
 
-pub(crate) struct Summary<'a> {
+pub struct Summary<'a> {
     /// The times that the reader believes.
     trusted: &'a Times,
     exceptions: Exceptions,
@@ -31,7 +31,7 @@ pub(crate) struct Summary<'a> {
 }
 
 impl<'a> Summary<'a> {
-    pub(crate) fn new(trusted: &'a Times) -> Summary<'a> {
+    pub fn new(trusted: &'a Times) -> Summary<'a> {
         Summary {
             trusted,
             exceptions: Exceptions::default(),
@@ -44,7 +44,7 @@ impl<'a> Summary<'a> {
     }
 
     /// Take the creation, a change, a move or a note.
-    pub(crate) fn add_row(&mut self, row: &Row) {
+    pub fn add_row(&mut self, row: &Row) {
         self.gaps.extend(row.gaps.iter().cloned());
         if row.index == UNLOGGED {
             self.moved_in.extend(row.origin.map(|_| unguarded(&row.path).to_owned()));
@@ -79,7 +79,7 @@ impl<'a> Summary<'a> {
     }
 
     /// Take a row of `files.csv`.
-    pub(crate) fn add_file(&mut self, trail: &Trail<'_>, path: &TreePath, entry: &Entry, has_content: bool) {
+    pub fn add_file(&mut self, trail: &Trail<'_>, path: &TreePath, entry: &Entry, has_content: bool) {
         let Some(Put { content, cause, mark, index, .. }) = entry.put() else { return };
         if has_content {
             self.counted.files += 1;
@@ -100,7 +100,7 @@ impl<'a> Summary<'a> {
     }
 
     /// Complete the facts of the history. `stated` is what the exporter has signed.
-    pub(crate) fn finish(self, facts: PackageFacts, format: Format, stated: &Exceptions) -> PackageFacts {
+    pub fn finish(self, facts: PackageFacts, format: Format, stated: &Exceptions) -> PackageFacts {
         let PackageFacts { files, bytes, mut missing, foreign, recovered, .. } = self.counted;
         let mut all = self.exceptions;
 

@@ -5,10 +5,10 @@ use jiff::Timestamp;
 use std::fmt::Write;
 
 /// The first line of `audit.csv`.
-pub(crate) const AUDIT_HEAD: &str = "\u{feff}change,time,confirmed_by_time,witness,user,uid,program,via,operation,path,from,\
+pub const AUDIT_HEAD: &str = "\u{feff}change,time,confirmed_by_time,witness,user,uid,program,via,operation,path,from,\
                                      size,sha256,previous_sha256,cause,note,txid\r\n";
 /// The first line of `files.csv`.
-pub(crate) const FILES_HEAD: &str =
+pub const FILES_HEAD: &str =
     "\u{feff}path,file,kind,size,sha256,target,salt,change,time,confirmed_by_time,witness,cause\r\n";
 
 /// Whether a character ends a line, cannot be seen, or changes how others are shown.
@@ -33,7 +33,7 @@ pub(super) fn escaped(bytes: &[u8], mark: &str, special: &str) -> String {
 }
 
 /// Any bytes as one line of text.
-pub(crate) fn shown(bytes: &[u8]) -> String {
+pub fn shown(bytes: &[u8]) -> String {
     escaped(bytes, "\\x", "")
 }
 
@@ -60,13 +60,13 @@ fn is_date_or_truth(text: &str) -> bool {
 }
 
 /// A time of the ledger, cut to seconds.
-pub(crate) fn time(time_us: u64) -> String {
+pub fn time(time_us: u64) -> String {
     let second = i64::try_from(time_us / 1_000_000).unwrap_or(i64::MAX).min(Timestamp::MAX.as_second());
     Timestamp::from_second(second).unwrap_or_default().to_string()
 }
 
 /// The text in a cell, without its guard.
-pub(crate) fn unguarded(cell: &str) -> &str {
+pub fn unguarded(cell: &str) -> &str {
     cell.strip_prefix('\'').unwrap_or(cell)
 }
 

@@ -1,14 +1,15 @@
 //! What is written is read again, and no input makes a parser panic or accept another log.
 
+use super::check;
 use super::excerpt::{Line, Log, plan};
 use super::names::{Namer, composed, is_name_of};
 use super::table::{self, cells, row};
 use super::times::{Dated, Times};
-use super::{Format, Outcome, PROOF, Source, check};
-use crate::error::Kind;
+use super::{Format, Outcome, PROOF, Source};
 use crate::proof_check::Trusted;
 use proptest::prelude::*;
 use std::collections::{BTreeSet, HashSet};
+use wizefs_api::error::Kind;
 use wizefs_ledger::{Hash, Policy};
 
 /// RFC 6962, section 2.1.

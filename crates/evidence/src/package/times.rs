@@ -2,22 +2,22 @@
 
 use super::excerpt::Date;
 use super::invalid;
-use crate::api::{self, Confirmation, TIME_KEY, WitnessKind, time_key_parts};
-use crate::error::Result;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
+use wizefs_api::error::Result;
+use wizefs_api::{self as api, Confirmation, TIME_KEY, WitnessKind, time_key_parts};
 use wizefs_ledger::{Checkpoint, Transaction};
 
 /// What a witness has said about the log of some size.
-pub(crate) struct Statement<'t> {
-    pub(crate) name: &'t str,
-    pub(crate) size: u64,
-    pub(crate) bytes: &'t [u8],
+pub struct Statement<'t> {
+    pub name: &'t str,
+    pub size: u64,
+    pub bytes: &'t [u8],
 }
 
 impl<'t> Statement<'t> {
     /// The statement in the entry `index`, if it has one.
-    pub(crate) fn of(index: u64, transaction: &'t Transaction) -> Result<Option<Statement<'t>>> {
+    pub fn of(index: u64, transaction: &'t Transaction) -> Result<Option<Statement<'t>>> {
         let pair = transaction.pair().filter(|pair| pair.key.starts_with(TIME_KEY));
         let Some((key, bytes)) = pair.and_then(|pair| Some((&pair.key, api::whole_value(pair)?))) else {
             return Ok(None);
@@ -31,7 +31,7 @@ impl<'t> Statement<'t> {
     }
 
     /// The files that let openssl check a time stamp.
-    pub(crate) fn files(&self, checkpoint: &Checkpoint) -> Vec<(String, Vec<u8>)> {
+    pub fn files(&self, checkpoint: &Checkpoint) -> Vec<(String, Vec<u8>)> {
         if crate::proof_check::cosignature_in(self.bytes).is_some() {
             return Vec::new();
         }
@@ -43,15 +43,15 @@ impl<'t> Statement<'t> {
 
 /// A statement that is judged.
 #[derive(Debug, Clone)]
-pub(crate) struct Judged {
-    pub(crate) name: String,
-    pub(crate) size: u64,
-    pub(crate) said: Confirmation,
+pub struct Judged {
+    pub name: String,
+    pub size: u64,
+    pub said: Confirmation,
 }
 
 impl Judged {
     /// None for a cosignature without a time.
-    pub(crate) fn dated(&self) -> Option<Dated> {
+    pub fn dated(&self) -> Option<Dated> {
         let second = self.said.time.parse().map_or(u64::MAX, |time: Timestamp| time.as_second().unsigned_abs());
         let has_time = self.said.kind == WitnessKind::Authority || second > 0;
         has_time.then(|| Dated { second, name: self.name.clone(), size: self.size })
@@ -60,29 +60,29 @@ impl Judged {
 
 /// The time by which the log had some size, according to a witness, the voters or a main chain.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Dated {
+pub struct Dated {
     /// In seconds since 1970.
-    pub(crate) second: u64,
-    pub(crate) name: String,
-    pub(crate) size: u64,
+    pub second: u64,
+    pub name: String,
+    pub size: u64,
 }
 
 impl Dated {
-    pub(crate) fn of(size: u64, date: &Date) -> Dated {
+    pub fn of(size: u64, date: &Date) -> Dated {
         Dated { second: date.second, name: date.kind.label(), size }
     }
 
-    pub(crate) fn time(&self) -> String {
+    pub fn time(&self) -> String {
         super::table::time(self.second.saturating_mul(1_000_000))
     }
 }
 
 /// For each size, the earliest time of that size or a larger one.
 #[derive(Debug, Default)]
-pub(crate) struct Times(Vec<Dated>);
+pub struct Times(Vec<Dated>);
 
 impl Times {
-    pub(crate) fn new(all: impl IntoIterator<Item = Dated>) -> Times {
+    pub fn new(all: impl IntoIterator<Item = Dated>) -> Times {
         let mut earliest: Vec<Dated> = Vec::new();
         for one in BTreeSet::from_iter(all) {
             if earliest.last().is_none_or(|last| last.size < one.size) {
@@ -93,7 +93,7 @@ impl Times {
     }
 
     /// The earliest time of a log that has this entry.
-    pub(crate) fn of(&self, index: u64) -> Option<&Dated> {
+    pub fn of(&self, index: u64) -> Option<&Dated> {
         self.0.get(self.0.partition_point(|one| one.size <= index))
     }
 }

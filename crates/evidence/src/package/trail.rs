@@ -5,50 +5,50 @@ use super::table::{self, text};
 use super::times::Times;
 use super::tree::{Entry, Tree};
 use super::{Format, invalid};
-use crate::api::log_line::{self, cause_name};
-use crate::api::{self, Actor, ExportRecord, NoteRecord, PackageFacts, WhoRecord};
-use crate::error::Result;
 use std::collections::{BTreeSet, HashMap};
+use wizefs_api::error::Result;
+use wizefs_api::log_line::{self, cause_name};
+use wizefs_api::{self as api, Actor, ExportRecord, NoteRecord, PackageFacts, WhoRecord};
 use wizefs_fs::cipher::opened_size;
 use wizefs_fs::sealed::KEY_FILE;
 use wizefs_ledger::{Body, BucketId, BucketKind, Content, FileBody, FileOp, PublicKey, Transaction, TreePath, TxId};
 
 /// A name as the ledger has it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Stored<'a> {
+pub enum Stored<'a> {
     Path(&'a [u8]),
     Target(&'a [u8]),
 }
 
 /// Gives the plain form of a name in an encrypted bucket, if that is known.
-pub(crate) type Opener<'a> = &'a dyn Fn(Stored<'_>) -> Option<Vec<u8>>;
+pub type Opener<'a> = &'a dyn Fn(Stored<'_>) -> Option<Vec<u8>>;
 
 /// A file in `data/`.
 #[derive(Debug, Clone)]
-pub(crate) struct Payload {
-    pub(crate) name: String,
-    pub(crate) sha256: [u8; 32],
+pub struct Payload {
+    pub name: String,
+    pub sha256: [u8; 32],
     /// What opens the commitment of an encrypted file.
-    pub(crate) salt: Option<[u8; 32]>,
+    pub salt: Option<[u8; 32]>,
 }
 
 /// The creation of the bucket, a change or a note. Its texts are cells of `audit.csv`.
 #[derive(Default)]
-pub(crate) struct Row {
-    pub(crate) index: u64,
+pub struct Row {
+    pub index: u64,
     txid: TxId,
-    pub(crate) time_us: u64,
-    pub(crate) change: u64,
+    pub time_us: u64,
+    pub change: u64,
     /// `user`, `uid`, `program` and `via`.
-    pub(crate) actors: [String; 4],
-    pub(crate) operation: &'static str,
-    pub(crate) path: String,
-    pub(crate) from: String,
+    pub actors: [String; 4],
+    pub operation: &'static str,
+    pub path: String,
+    pub from: String,
     size: String,
-    pub(crate) sha256: String,
+    pub sha256: String,
     previous: String,
-    pub(crate) cause: &'static str,
-    pub(crate) note: String,
+    pub cause: &'static str,
+    pub note: String,
     /// Of a put: the index of the first put of this content.
     pub(super) origin: Option<u64>,
     /// The paths whose previous change is not shown.
@@ -56,16 +56,16 @@ pub(crate) struct Row {
 }
 
 /// The history of one bucket so far.
-pub(crate) struct Trail<'a> {
+pub struct Trail<'a> {
     bucket: BucketId,
     format: Format,
     times: &'a Times,
     opener: Opener<'a>,
-    pub(crate) tree: Tree,
+    pub tree: Tree,
     /// Its name is empty until the bucket is created.
     facts: PackageFacts,
-    /// The index of the last change, or of the creation. It is [`UNLOGGED`] once something has been moved in.
-    pub(crate) last_index: u64,
+    /// The index of the last change, or of the creation. It is `UNLOGGED` once something has been moved in.
+    pub last_index: u64,
     pub(super) has_moves: bool,
     /// Whether a change has named another entry than the tree had, or has used a number again.
     has_misfit: bool,
@@ -93,7 +93,7 @@ fn actor_cells(by: &[Actor]) -> [String; 4] {
 }
 
 impl<'a> Trail<'a> {
-    pub(crate) fn new(bucket: BucketId, format: Format, times: &'a Times, opener: Opener<'a>) -> Trail<'a> {
+    pub fn new(bucket: BucketId, format: Format, times: &'a Times, opener: Opener<'a>) -> Trail<'a> {
         Trail {
             bucket,
             format,
@@ -110,7 +110,7 @@ impl<'a> Trail<'a> {
     }
 
     /// Take the next entry. Returns its row, if it is about the bucket.
-    pub(crate) fn add(&mut self, index: u64, txid: TxId, transaction: &Transaction) -> Result<Option<Row>> {
+    pub fn add(&mut self, index: u64, txid: TxId, transaction: &Transaction) -> Result<Option<Row>> {
         let time_us = transaction.time_us().unwrap_or_default();
         let row = match transaction.body() {
             Some(Body::CreateBucket { name, kind }) if txid == self.bucket => {
@@ -143,7 +143,7 @@ impl<'a> Trail<'a> {
     }
 
     /// Take what the exporter states about a move.
-    pub(crate) fn add_moved(&mut self, moved: &Moved) -> Result<Row> {
+    pub fn add_moved(&mut self, moved: &Moved) -> Result<Row> {
         let Moved { txid, author, mark, time_us, ref change } = *moved;
         if change.bucket != self.bucket || self.facts.bucket.is_empty() {
             return Err(invalid("the excerpt of the log states a move that is not in its bucket"));
@@ -159,7 +159,7 @@ impl<'a> Trail<'a> {
     }
 
     /// The line of `audit.csv`. That of the creation is empty.
-    pub(crate) fn audit_line(&self, row: &Row) -> String {
+    pub fn audit_line(&self, row: &Row) -> String {
         if row.operation == "create" {
             return String::new();
         }
@@ -221,7 +221,7 @@ impl<'a> Trail<'a> {
     }
 
     /// The size of a file as its owner knows it.
-    pub(crate) fn size_of(&self, content: &Content) -> Option<u64> {
+    pub fn size_of(&self, content: &Content) -> Option<u64> {
         content.file().and_then(|(size, _)| if self.facts.encrypted { opened_size(size) } else { Some(size) })
     }
 
@@ -231,12 +231,12 @@ impl<'a> Trail<'a> {
     }
 
     /// A path as its owner knows it.
-    pub(crate) fn plain_path(&self, path: &TreePath) -> Vec<u8> {
+    pub fn plain_path(&self, path: &TreePath) -> Vec<u8> {
         self.plain(Stored::Path(path.as_bytes()))
     }
 
     /// A path as an exception names it.
-    pub(crate) fn shown_path(&self, path: &TreePath) -> String {
+    pub fn shown_path(&self, path: &TreePath) -> String {
         table::shown(&self.plain_path(path))
     }
 
@@ -253,13 +253,13 @@ impl<'a> Trail<'a> {
     }
 
     /// Whether an entry belongs to the folder, and not only to the way in which it is encrypted.
-    pub(crate) fn counts(&self, path: &TreePath, is_folder: bool) -> bool {
+    pub fn counts(&self, path: &TreePath, is_folder: bool) -> bool {
         let is_own = if is_folder { path.as_bytes().ends_with(b"~") } else { path.as_bytes() == KEY_FILE.as_bytes() };
         !(self.facts.encrypted && is_own)
     }
 
     /// The row of `files.csv` for an entry.
-    pub(crate) fn file_row(&self, path: &TreePath, entry: &Entry, payload: Option<&Payload>) -> String {
+    pub fn file_row(&self, path: &TreePath, entry: &Entry, payload: Option<&Payload>) -> String {
         let Some(put) = entry.put() else {
             return table::row(self.format, &[&self.path_cell(path), "", "folder", "", "", "", "", "", "", "", "", ""]);
         };
@@ -278,7 +278,7 @@ impl<'a> Trail<'a> {
     }
 
     /// What the history says, if it ends as the record of the export says. The files are not counted yet.
-    pub(crate) fn facts(&self, record: &ExportRecord) -> Result<PackageFacts> {
+    pub fn facts(&self, record: &ExportRecord) -> Result<PackageFacts> {
         if self.facts.bucket.is_empty() {
             return Err(invalid("the excerpt of the log lacks the creation of the bucket"));
         }

@@ -2,9 +2,9 @@
 
 use super::exceptions::Code;
 use super::invalid;
-use crate::api::log_line::cause_name;
-use crate::error::Result;
 use std::collections::BTreeMap;
+use wizefs_api::error::Result;
+use wizefs_api::log_line::cause_name;
 use wizefs_ledger::{Content, FileBody, FileOp, TreePath, TxId};
 
 /// The number of the top folder.
@@ -14,12 +14,12 @@ const PATH_BYTES: (usize, usize) = (128 << 20, 4 << 10);
 
 /// A file or link, and the change that put it.
 #[derive(Debug)]
-pub(crate) struct Put {
-    pub(crate) content: Content,
-    pub(crate) change: u64,
-    pub(crate) index: u64,
-    pub(crate) time_us: u64,
-    pub(crate) cause: &'static str,
+pub struct Put {
+    pub content: Content,
+    pub change: u64,
+    pub index: u64,
+    pub time_us: u64,
+    pub cause: &'static str,
     /// Set if wizefs has not seen this content being written. It stays until the content changes.
     pub(super) mark: Option<Code>,
 }
@@ -32,7 +32,7 @@ enum Item {
 
 /// A file, link or folder.
 #[derive(Debug)]
-pub(crate) struct Entry {
+pub struct Entry {
     /// The change that last set or moved it.
     pub(super) txid: TxId,
     item: Item,
@@ -40,7 +40,7 @@ pub(crate) struct Entry {
 
 impl Entry {
     /// None for a folder.
-    pub(crate) fn put(&self) -> Option<&Put> {
+    pub fn put(&self) -> Option<&Put> {
         if let Item::Put(put) = &self.item { Some(put) } else { None }
     }
 
@@ -54,7 +54,7 @@ type Place = (u64, Box<[u8]>);
 
 /// What was in a removed folder stays here, but no path leads to it.
 #[derive(Debug, Default)]
-pub(crate) struct Tree {
+pub struct Tree {
     entries: BTreeMap<Place, Entry>,
     folders: u64,
     changes: usize,
@@ -68,7 +68,7 @@ impl Tree {
         Some((folder, last.into()))
     }
 
-    pub(crate) fn get(&self, path: &TreePath) -> Option<&Entry> {
+    pub fn get(&self, path: &TreePath) -> Option<&Entry> {
         self.entries.get(&self.place(path)?)
     }
 
@@ -147,7 +147,7 @@ impl Tree {
     }
 
     /// Visit every entry, a folder before what is in it.
-    pub(crate) fn walk<'t>(&'t self, visit: &mut dyn FnMut(&TreePath, &'t Entry) -> Result<()>) -> Result<()> {
+    pub fn walk<'t>(&'t self, visit: &mut dyn FnMut(&TreePath, &'t Entry) -> Result<()>) -> Result<()> {
         let within = |folder: u64| self.entries.range((folder, Box::default())..(folder + 1, Box::default()));
         let mut open = vec![(TreePath::root(), within(TOP))];
         let mut room = PATH_BYTES.0 + PATH_BYTES.1 * self.changes;

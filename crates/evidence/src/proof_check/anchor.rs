@@ -2,20 +2,20 @@
 
 use super::damaged;
 use super::stake::{certified, claims_stake, note_in};
-use crate::api::{self, AnchorVerdict};
-use crate::error::Result;
+use wizefs_api::error::Result;
+use wizefs_api::{self as api, AnchorVerdict};
 use wizefs_ledger::Policy;
 use wizefs_ledger::shard::{Anchored, ProvenAnchor};
 
 /// Whether a proof says that a main chain has anchored it.
-pub(crate) fn claims_anchor(proof: &str) -> bool {
+pub fn claims_anchor(proof: &str) -> bool {
     note_in(proof).is_some_and(|(note, _)| ProvenAnchor::is_claimed_in(&note))
 }
 
 /// The anchor of a signed checkpoint, if the policy trusts its main chain.
 ///
 /// # Errors
-/// [`crate::error::Kind::Damaged`] if the line of a trusted main chain is wrong.
+/// [`wizefs_api::error::Kind::Damaged`] if the line of a trusted main chain is wrong.
 pub(super) fn anchored(note: &str, policy: &Policy) -> Result<Option<AnchorVerdict>> {
     let Some(Anchored { anchor, key, .. }) = policy.anchored(note).map_err(|e| damaged(e.to_string()))? else {
         return Ok(None);

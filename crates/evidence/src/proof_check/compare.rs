@@ -1,11 +1,11 @@
 //! Compares a path on the disk with what a valid proof says was there.
 
 use super::{Claim, damaged, slice};
-use crate::error::{Error, Kind, Result};
 use std::fs::File;
 use std::io::{ErrorKind, Read};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::cipher;
 use wizefs_fs::hashing::Hashed;
 use wizefs_ledger::{Content, Entry, FileBody, FileOp, Hashes};
@@ -127,7 +127,7 @@ fn is_gone(file: &Path) -> Result<bool> {
 }
 
 /// Size and hashes of a file.
-pub(crate) fn hashed(path: &Path) -> Result<Hashed<std::io::Sink>> {
+pub fn hashed(path: &Path) -> Result<Hashed<std::io::Sink>> {
     let mut file = File::open(path).map_err(|e| missing(path, &e))?;
     let (mut hashing, mut chunk) = (wizefs_fs::hashing::plain(), vec![0; CHUNK]);
     let found = loop {
@@ -154,6 +154,6 @@ pub(super) fn differs(file: &Path) -> Error {
 }
 
 /// The error if a file cannot be read.
-pub(crate) fn missing(file: &Path, error: &std::io::Error) -> Error {
+pub fn missing(file: &Path, error: &std::io::Error) -> Error {
     Error::io(Kind::FileMissing, format!("cannot read {}", file.display()), error).without_hint()
 }

@@ -3,30 +3,30 @@
 use super::anchor::anchored;
 use super::stake::{certified, note_in};
 use super::{damaged, refuted};
-use crate::api::{AnchorVerdict, CertifiedBlock};
-use crate::error::Result;
 use jiff::Timestamp;
+use wizefs_api::error::Result;
+use wizefs_api::{AnchorVerdict, CertifiedBlock};
 use wizefs_ledger::proof::TimeLine;
 use wizefs_ledger::{Policy, Trust};
 
 /// They say nothing unless the signer is trusted, and the rest of the proof is valid.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Dates {
-    pub(crate) certified: Option<CertifiedBlock>,
-    pub(crate) anchor: Option<AnchorVerdict>,
+pub struct Dates {
+    pub certified: Option<CertifiedBlock>,
+    pub anchor: Option<AnchorVerdict>,
 }
 
 impl Dates {
     /// What one signed checkpoint says about the entry `index`.
     ///
     /// # Errors
-    /// [`crate::error::Kind::Damaged`] if the line of a key in the policy is wrong.
+    /// [`wizefs_api::error::Kind::Damaged`] if the line of a key in the policy is wrong.
     pub(crate) fn of_note(note: &str, index: Option<u64>, policy: &Policy) -> Result<Dates> {
         Ok(Dates { certified: certified(note, index, policy)?, anchor: anchored(note, policy)? })
     }
 
-    /// As [`Dates::of_note`], for all checkpoints of a proof.
-    pub(crate) fn of_proof(proof: &str, policy: &Policy) -> Result<Dates> {
+    /// As `Dates::of_note`, for all checkpoints of a proof.
+    pub fn of_proof(proof: &str, policy: &Policy) -> Result<Dates> {
         let Some((note, index)) = note_in(proof) else { return Ok(Dates::default()) };
         let mut dates = Dates::of_note(&note, index, policy)?;
         if let Some(index) = index {

@@ -1,8 +1,8 @@
 //! The short form of a key, which people compare by telephone.
 
-use crate::api::hex;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use wizefs_api::hex;
 use wizefs_ledger::proof::Cosigner;
 use wizefs_ledger::{Hash, Policy};
 
@@ -10,13 +10,13 @@ use wizefs_ledger::{Hash, Policy};
 const BYTES: usize = 12;
 
 /// The fingerprint of a verifier key or a stake key. It is the hash that the id of the key begins, in six groups of four digits.
-pub(crate) fn of(key: &str) -> Option<String> {
+pub fn of(key: &str) -> Option<String> {
     Policy::of_key(key)?;
     of_any(key)
 }
 
 /// As [`of`], for the key of a cosigner.
-pub(crate) fn of_cosigner(key: &str) -> Option<String> {
+pub fn of_cosigner(key: &str) -> Option<String> {
     Cosigner::parse(key)?;
     of_any(key)
 }

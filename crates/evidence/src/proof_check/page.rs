@@ -1,18 +1,18 @@
 //! Reads the proof in a page that the interface has saved with "Make a proof". Nothing in the page is run or believed.
 
-use crate::text_file;
+use wizefs_datadir::text_file;
 
 /// The texts in such a page.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Page {
-    pub(crate) proof: Option<String>,
-    pub(crate) state: Option<String>,
-    pub(crate) open: Option<String>,
+pub struct Page {
+    pub proof: Option<String>,
+    pub state: Option<String>,
+    pub open: Option<String>,
 }
 
 impl Page {
     /// Returns `None` if the text is not a page with a proof.
-    pub(crate) fn parse(text: &str) -> Option<Page> {
+    pub fn parse(text: &str) -> Option<Page> {
         let start = text.find(r#"id="given" data-proof=""#).filter(|_| text.starts_with('<'))?;
         let (tag, _) = text[start..].split_once("\">")?;
         let attribute = |name: &str| {
@@ -44,6 +44,6 @@ mod tests {
         assert_eq!(Page::parse(page), Some(Page { proof: Some("a&b&#x\n".into()), state: None, open: None }));
         assert_eq!(Page::parse(&page[1..]), None);
         assert_eq!(Page::parse(&page[..60]), None);
-        assert_eq!(Page::parse(include_str!("../../ui/dist/check.html")), None);
+        assert_eq!(Page::parse(include_str!("../../../../ui/dist/check.html")), None);
     }
 }

@@ -3,6 +3,10 @@
 //! A slice has the size of the file (u64, little-endian) and then, from the top of the tree, the pairs of inner hashes and the
 //! groups of content that the range needs.
 
+#[cfg(test)]
+#[path = "../../../../tests/it/random_cases.rs"]
+mod random_cases;
+
 use bao_tree::io::sync::DecodeResponseIter;
 use bao_tree::io::{BaoContentItem, DecodeError};
 use bao_tree::{BaoTree, BlockSize, ChunkNum, ChunkRanges};
@@ -12,21 +16,21 @@ const GROUP: BlockSize = BlockSize::from_chunk_log(4);
 /// The size of a chunk.
 const CHUNK: u64 = 1024;
 /// The most content in a slice, because slices are created and read in memory.
-pub(crate) const MOST: u64 = 64 << 20;
+pub const MOST: u64 = 64 << 20;
 
 fn chunks(first: u64, last: u64) -> ChunkRanges {
     ChunkRanges::from(ChunkNum(first / CHUNK)..ChunkNum(last / CHUNK + 1))
 }
 
 /// The bytes `first..=last` that a slice proves for the file with this BLAKE3 and size; none if the slice is not valid for it.
-pub(crate) fn decode(slice: &[u8], root: &[u8; 32], size: u64, first: u64, last: u64) -> Option<Vec<u8>> {
+pub fn decode(slice: &[u8], root: &[u8; 32], size: u64, first: u64, last: u64) -> Option<Vec<u8>> {
     let (content, end) = decode_beginning(slice, root, size, first, last);
     (end == End::Whole).then_some(content)
 }
 
 /// How a slice ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum End {
+pub enum End {
     /// After the last byte of the range.
     Whole,
     /// Earlier.
@@ -36,7 +40,7 @@ pub(crate) enum End {
 }
 
 /// The proven bytes at the beginning of `first..=last`, and how the slice ends after them.
-pub(crate) fn decode_beginning(slice: &[u8], root: &[u8; 32], size: u64, first: u64, last: u64) -> (Vec<u8>, End) {
+pub fn decode_beginning(slice: &[u8], root: &[u8; 32], size: u64, first: u64, last: u64) -> (Vec<u8>, End) {
     let mut content = Vec::with_capacity(slice.len());
     let Some((stated, mut encoded)) = slice.split_first_chunk::<8>() else { return (content, End::Short) };
     if u64::from_le_bytes(*stated) != size || first > last || last >= size || last - first >= MOST {
@@ -61,15 +65,9 @@ pub(crate) fn decode_beginning(slice: &[u8], root: &[u8; 32], size: u64, first: 
     (content, if is_whole { End::Whole } else { End::Wrong })
 }
 
-/// The slice with bytes `first..=last` of `file`, which has `size` bytes and the BLAKE3 `root`.
-#[cfg(test)]
-pub(crate) fn encode(
-    file: &std::fs::File,
-    root: &[u8; 32],
-    size: u64,
-    first: u64,
-    last: u64,
-) -> std::io::Result<Vec<u8>> {
+/// The slice with bytes `first..=last` of `file`, which has `size` bytes and the BLAKE3 `root`. It hashes the whole file, so only
+/// tests use it, to compare other slices with.
+pub fn encode(file: &std::fs::File, root: &[u8; 32], size: u64, first: u64, last: u64) -> std::io::Result<Vec<u8>> {
     use bao_tree::io::outboard::PreOrderMemOutboard;
     use bao_tree::io::sync;
 
@@ -79,56 +77,6 @@ pub(crate) fn encode(
     let mut slice = size.to_le_bytes().to_vec();
     sync::encode_ranges_validated(file, &outboard, &chunks(first, last), &mut slice)?;
     Ok(slice)
-}
-
-#[cfg(test)]
-#[path = "../../tests/it/seed.rs"]
-mod seed;
-
-/// Random bytes and texts for tests. `WIZEFS_TEST_CASES` sets their number, and `WIZEFS_TEST_SEED` repeats them.
-#[cfg(test)]
-pub(crate) mod fuzzed {
-    /// Random numbers that a seed repeats (SplitMix64).
-    pub(crate) struct Random(u64);
-
-    /// One for each case.
-    pub(crate) fn cases(usual: u64) -> impl Iterator<Item = Random> {
-        let parameter = |name: &str| std::env::var(name).ok().and_then(|value| value.parse::<u64>().ok());
-        let seed = super::seed::seed();
-        let count = parameter("WIZEFS_TEST_CASES").unwrap_or(usual);
-        (0..count).map(move |case| Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_add(case << 20)))
-    }
-
-    impl Random {
-        pub(crate) fn next(&mut self) -> u64 {
-            self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-            let mut mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-            mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-            mixed ^ (mixed >> 31)
-        }
-
-        /// A number below `end`.
-        pub(crate) fn below(&mut self, end: usize) -> usize {
-            (self.next() % end as u64) as usize
-        }
-
-        /// Changes, inserts and removes bytes at a few places.
-        pub(crate) fn edited(&mut self, good: &[u8]) -> Vec<u8> {
-            let mut bytes = good.to_vec();
-            for _ in 0..=self.below(4) {
-                let at = self.below(bytes.len() + 1);
-                let end = (at + self.below(9)).min(bytes.len());
-                match self.below(5) {
-                    0 | 1 if at < bytes.len() => bytes[at] ^= 1 << self.below(8),
-                    2 => drop(bytes.drain(at..end)),
-                    3 => drop(bytes.splice(at..at, self.next().to_le_bytes())),
-                    4 => bytes.truncate(at),
-                    _ => bytes[at..end].fill(0xff),
-                }
-            }
-            bytes
-        }
-    }
 }
 
 #[cfg(test)]
@@ -167,8 +115,8 @@ mod tests {
         let root = *blake3::hash(&bytes).as_bytes();
         let (size, first, last) = (bytes.len() as u64, 70_000, 70_500);
         let good = encode(&file, &root, size, first, last).unwrap();
-        for mut random in fuzzed::cases(20_000) {
-            let mut altered = random.edited(&good);
+        for mut random in random_cases::cases(20_000) {
+            let mut altered = edited(&mut random, &good);
             let range =
                 [(first, last), (0, 0), (size - 1, size - 1), (first, u64::MAX), (last, first)][random.below(5)];
             for size in [size, random.next(), u64::MAX, 1 << 40, 0] {
@@ -192,5 +140,22 @@ mod tests {
         check(100_000, 50_000, 50_001);
         check(3_000_000, 16_384, 40_000);
         check(3_000_000, 2_999_999, 2_999_999);
+    }
+
+    /// Changes, inserts and removes bytes at a few places.
+    fn edited(random: &mut random_cases::Random, good: &[u8]) -> Vec<u8> {
+        let mut bytes = good.to_vec();
+        for _ in 0..=random.below(4) {
+            let at = random.below(bytes.len() + 1);
+            let end = (at + random.below(9)).min(bytes.len());
+            match random.below(5) {
+                0 | 1 if at < bytes.len() => bytes[at] ^= 1 << random.below(8),
+                2 => drop(bytes.drain(at..end)),
+                3 => drop(bytes.splice(at..at, random.next().to_le_bytes())),
+                4 => bytes.truncate(at),
+                _ => bytes[at..end].fill(0xff),
+            }
+        }
+        bytes
     }
 }

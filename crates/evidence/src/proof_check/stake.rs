@@ -1,8 +1,8 @@
 //! Finds what the voters of a chain under stake have signed in a proof.
 
 use super::{damaged, dated_part};
-use crate::api::{self, CertifiedBlock, EntryPlace};
-use crate::error::Result;
+use wizefs_api::error::Result;
+use wizefs_api::{self as api, CertifiedBlock, EntryPlace};
 use wizefs_ledger::stake::{Certified, StakeKey};
 use wizefs_ledger::{ConsistencyFile, Policy};
 
@@ -15,14 +15,14 @@ pub(super) fn note_in(proof: &str) -> Option<(String, Option<u64>)> {
 }
 
 /// Whether a proof says that it comes from a chain under stake.
-pub(crate) fn claims_stake(proof: &str) -> bool {
+pub fn claims_stake(proof: &str) -> bool {
     note_in(proof).is_some_and(|(note, _)| StakeKey::is_claimed_in(&note))
 }
 
 /// The block of a signed checkpoint, if the voters of a stake key in the policy have signed it.
 ///
 /// # Errors
-/// [`crate::error::Kind::Damaged`] if the line of that key is wrong.
+/// [`wizefs_api::error::Kind::Damaged`] if the line of that key is wrong.
 pub(super) fn certified(note: &str, index: Option<u64>, policy: &Policy) -> Result<Option<CertifiedBlock>> {
     let describe = |Certified { key, header, percent, switched_at, .. }| CertifiedBlock {
         block: header.height,

@@ -1,30 +1,30 @@
 //! Checks the times that witnesses have confirmed for a proof.
 
 use super::{damaged, fingerprint, refuted};
-use crate::api::{self, Confirmation, WitnessKind};
-use crate::error::Result;
 use crate::time_stamp::{Fault, Roots, Stamp};
 use jiff::Timestamp;
+use wizefs_api::error::Result;
+use wizefs_api::{self as api, Confirmation, WitnessKind};
 use wizefs_ledger::proof::TimeLine;
 use wizefs_ledger::{Checkpoint, Hash, Policy, ProofFile, StateProof, TokenProof};
 
 /// Whom the user trusts.
-pub(crate) struct Trusted {
+pub struct Trusted {
     /// The keys of logs. They come from their owners, and so do the cosigners in it.
-    pub(crate) policy: Policy,
+    pub policy: Policy,
     /// The cosigners whose keys the user has given separately.
-    pub(crate) witnesses: Policy,
-    pub(crate) roots: Roots,
+    pub witnesses: Policy,
+    pub roots: Roots,
 }
 
 impl Trusted {
-    pub(crate) fn new(policy: Policy) -> Trusted {
+    pub fn new(policy: Policy) -> Trusted {
         Trusted { policy, witnesses: Policy::default(), roots: Roots::built_in() }
     }
 }
 
 /// The part of a proof whose entry witnesses can confirm: the transaction, or the coinbase after a state.
-pub(crate) fn dated_part(proof: &str) -> Option<ProofFile> {
+pub fn dated_part(proof: &str) -> Option<ProofFile> {
     match proof {
         _ if TokenProof::is_one(proof) => Some(TokenProof::parse(proof).ok()?.coinbase),
         _ if StateProof::is_one(proof) => Some(StateProof::parse(proof).ok()?.coinbase),
@@ -35,8 +35,8 @@ pub(crate) fn dated_part(proof: &str) -> Option<ProofFile> {
 /// What the witnesses in a proof say, oldest first. They confirm nothing unless the rest of the proof is valid.
 ///
 /// # Errors
-/// [`crate::error::Kind::Damaged`] if one of their statements is wrong.
-pub(crate) fn confirmations(proof: &str, trusted: &Trusted) -> Result<Vec<Confirmation>> {
+/// [`wizefs_api::error::Kind::Damaged`] if one of their statements is wrong.
+pub fn confirmations(proof: &str, trusted: &Trusted) -> Result<Vec<Confirmation>> {
     let Some(dated) = dated_part(proof) else { return Ok(Vec::new()) };
     let lines = TimeLine::all_in(&dated.checkpoint, dated.index).map_err(refuted)?;
     let judge = |line: &TimeLine| judge(&line.confirmed, &line.statement, trusted);
@@ -51,7 +51,7 @@ pub(crate) fn cosignature_in(statement: &[u8]) -> Option<&str> {
 }
 
 /// What one statement says about a log.
-pub(crate) fn judge(confirmed: &Checkpoint, statement: &[u8], trusted: &Trusted) -> Result<Confirmation> {
+pub fn judge(confirmed: &Checkpoint, statement: &[u8], trusted: &Trusted) -> Result<Confirmation> {
     match cosignature_in(statement) {
         Some(line) => cosigned(confirmed, line, trusted),
         None => stamped(confirmed.text().as_bytes(), statement, &trusted.roots),
@@ -59,7 +59,7 @@ pub(crate) fn judge(confirmed: &Checkpoint, statement: &[u8], trusted: &Trusted)
 }
 
 /// What a time stamp says about a text.
-pub(crate) fn stamped(text: &[u8], reply: &[u8], roots: &Roots) -> Result<Confirmation> {
+pub fn stamped(text: &[u8], reply: &[u8], roots: &Roots) -> Result<Confirmation> {
     let wrong = |(Fault::Wrong(why) | Fault::Unchecked(why))| damaged(format!("a time stamp in the proof {why}"));
     let stamp = Stamp::parse(reply).map_err(wrong)?;
     let by = stamp.authority().unwrap_or_else(|| "an authority without a name".into());

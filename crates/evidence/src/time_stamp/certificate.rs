@@ -17,7 +17,6 @@ const PURPOSES: u8 = 37;
 /// The extensions that may be critical. 31 is about revocation, and the last four about policies, of which any is accepted.
 const UNDERSTOOD: [u8; 10] =
     [KEY_USAGE, ALTERNATIVE_NAMES, BASIC_CONSTRAINTS, NAME_CONSTRAINTS, PURPOSES, 31, 32, 33, 36, 54];
-
 const TIME_STAMPING: &[u8] = b"\x2b\x06\x01\x05\x05\x07\x03\x08";
 const ANY_PURPOSE: &[u8] = b"\x55\x1d\x25\x00";
 /// Bits of a key usage: `digitalSignature` or `nonRepudiation`, and `keyCertSign`.
@@ -174,6 +173,6 @@ impl<'a> Certificate<'a> {
 }
 
 /// When a certificate in DER expires.
-pub(crate) fn expiry(certificate: &[u8]) -> Result<Timestamp> {
+pub fn expiry(certificate: &[u8]) -> Result<Timestamp> {
     Timestamp::from_second(*Certificate::parse(certificate)?.validity.end()).map_err(|_| MALFORMED)
 }

@@ -24,7 +24,6 @@ const EXTENSION: Layout = Fields(SEQUENCE, &[Value(OBJECT_ID), Optional(&Value(B
 const WORDS: Layout =
     OneOf(&[Value(TEXT), Value(0x12), Value(0x13), Value(0x14), Value(0x16), Value(0x1c), Value(0x1e), Value(BITS)]);
 const NAME: Layout = List(SEQUENCE, &List(SET, &Fields(SEQUENCE, &[Value(OBJECT_ID), WORDS])));
-
 const CERTIFIED: Layout = Fields(
     SEQUENCE,
     &[
@@ -40,7 +39,6 @@ const CERTIFIED: Layout = Fields(
         Optional(&Fields(0xa3, &[List(SEQUENCE, &EXTENSION)])),
     ],
 );
-
 const SIGNER: Layout = Fields(
     SEQUENCE,
     &[
@@ -53,7 +51,6 @@ const SIGNER: Layout = Fields(
         Optional(&List(0xa1, &ATTRIBUTE)),
     ],
 );
-
 const SIGNED_DATA: Layout = Fields(
     SEQUENCE,
     &[
@@ -65,7 +62,6 @@ const SIGNED_DATA: Layout = Fields(
         Fields(SET, &[SIGNER]),
     ],
 );
-
 pub(super) const REPLY: Layout = Fields(
     SEQUENCE,
     &[
@@ -73,7 +69,6 @@ pub(super) const REPLY: Layout = Fields(
         Fields(SEQUENCE, &[Value(OBJECT_ID), Fields(0xa0, &[SIGNED_DATA])]),
     ],
 );
-
 pub(super) const INFO: Layout = Fields(
     SEQUENCE,
     &[
@@ -89,10 +84,8 @@ pub(super) const INFO: Layout = Fields(
         Optional(&List(0xa1, &EXTENSION)),
     ],
 );
-
 const ISSUER_AND_SERIAL: Layout = Fields(SEQUENCE, &[Fields(SEQUENCE, &[Fields(0xa4, &[NAME])]), Value(INTEGER)]);
 const POLICY: Layout = Fields(SEQUENCE, &[Value(OBJECT_ID), Optional(&Value(SEQUENCE))]);
-
 /// The value of a signing-certificate attribute.
 pub(super) const NAMED_CERTIFICATES: Layout = Fields(
     SEQUENCE,

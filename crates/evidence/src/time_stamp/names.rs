@@ -18,7 +18,7 @@ const ADDRESS: u8 = 0x87;
 const PERMITTED: u8 = 0xa0;
 
 /// The identifier and the text of one part of a distinguished name.
-type Attribute = (Vec<u8>, String);
+pub(super) type Attribute = (Vec<u8>, String);
 
 /// A name, in the form in which it is compared.
 #[derive(Debug, Clone, PartialEq, Eq)]

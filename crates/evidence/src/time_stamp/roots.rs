@@ -2,23 +2,23 @@
 
 use super::asn1::Element;
 use super::certificate::Certificate;
-use crate::text_file;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
+use wizefs_datadir::text_file;
 
 /// A trusted certificate.
 #[derive(Debug, Clone)]
-pub(crate) struct Root {
-    pub(crate) der: Vec<u8>,
-    pub(crate) is_built_in: bool,
+pub struct Root {
+    pub der: Vec<u8>,
+    pub is_built_in: bool,
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct Roots(pub(super) Vec<Root>);
+pub struct Roots(pub Vec<Root>);
 
 impl Roots {
     /// They are part of the program, because a stamp must still be checked when a system has dropped its root.
-    pub(crate) fn built_in() -> Roots {
+    pub fn built_in() -> Roots {
         let mut roots = Roots(Vec::new());
         roots.add(include_bytes!("roots.pem")).expect("invariant: a test reads these roots");
         roots.0.iter_mut().for_each(|root| root.is_built_in = true);
@@ -26,7 +26,7 @@ impl Roots {
     }
 
     /// The certificates in a file, as PEM. The error begins with "it".
-    pub(crate) fn to_pem(file: &[u8]) -> std::result::Result<String, &'static str> {
+    pub fn to_pem(file: &[u8]) -> std::result::Result<String, &'static str> {
         use base64::Engine;
         let block = |one: &CertificateDer<'_>| {
             let text = base64::engine::general_purpose::STANDARD.encode(one);
@@ -38,7 +38,7 @@ impl Roots {
     }
 
     /// Trust the certificates in a file. The error begins with "it".
-    pub(crate) fn add(&mut self, file: &[u8]) -> std::result::Result<(), &'static str> {
+    pub fn add(&mut self, file: &[u8]) -> std::result::Result<(), &'static str> {
         for certificate in certificates_in(file)? {
             Certificate::parse(&certificate).map_err(|_| DAMAGED)?;
             self.0.push(Root { der: certificate.to_vec(), is_built_in: false });
@@ -51,7 +51,7 @@ const DAMAGED: &str = "it has a damaged certificate";
 
 /// The certificates in PEM as people save it, or the one in DER.
 fn certificates_in(file: &[u8]) -> std::result::Result<Vec<CertificateDer<'static>>, &'static str> {
-    if Element::parse(file).is_ok_and(|element| element.tag == super::SEQUENCE) {
+    if Element::parse(file).is_ok_and(|element| element.tag == super::asn1::SEQUENCE) {
         return Ok(vec![CertificateDer::from(file.to_vec())]);
     }
     // Of files that were joined, each may have a byte-order mark, or lack its last newline.

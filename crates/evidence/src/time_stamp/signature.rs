@@ -4,7 +4,8 @@ use super::asn1::{Element, INTEGER, OBJECT_ID};
 use super::{Fault, Result, UNKNOWN_ALGORITHM};
 use p384::ecdsa::signature::hazmat::PrehashVerifier;
 use ring::digest::{Algorithm, SHA256, SHA384, SHA512, digest};
-use ring::signature::{self as rsa, RsaParameters, UnparsedPublicKey};
+use ring::signature as rsa;
+use ring::signature::{RsaParameters, UnparsedPublicKey};
 
 /// The beginnings of object identifiers. One more byte names the algorithm.
 const SHA2: &[u8] = b"\x60\x86\x48\x01\x65\x03\x04\x02";

@@ -1,16 +1,16 @@
 //! What the host of a box and its clients agree on: addresses, secrets, stamps, and the JSON of requests and replies.
 
 use super::is_hex;
-use crate::error::{Error, Kind, Result};
 use axum::http::Uri;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::Hash;
 
 /// The path of all boxes.
-pub(crate) const PATH: &str = "/.well-known/wizefs/box/";
+pub const PATH: &str = "/.well-known/wizefs/box/";
 /// How long a request for the list waits for a change.
-pub(crate) const WAIT: Duration = Duration::from_secs(30);
+pub const WAIT: Duration = Duration::from_secs(30);
 /// The size of a part of a letter that is posted in parts. nginx takes 1 MiB in a request by default.
 pub(crate) const PART_BYTES: u64 = 512 << 10;
 /// The zero bits at the beginning of a stamp's hash.
@@ -22,7 +22,7 @@ pub(crate) fn id_of(secret: &str) -> String {
 }
 
 /// `http://HOST[:PORT]` or `https://HOST[:PORT]` without a slash at the end, if the text is such an address.
-pub(crate) fn host_address(text: &str) -> Option<String> {
+pub fn host_address(text: &str) -> Option<String> {
     let uri: Uri = text.parse().ok()?;
     let (scheme, authority) = (uri.scheme_str()?, uri.authority()?);
     let port = authority.port_u16().map(|port| format!(":{port}")).unwrap_or_default();
@@ -66,47 +66,47 @@ impl std::fmt::Display for BoxAddress {
 
 /// The query with which a letter is announced, and then posted.
 #[derive(Debug, Default, Deserialize)]
-pub(crate) struct Posting {
+pub struct Posting {
     /// The id of the letter. Posting it twice stores it once.
-    pub(crate) letter: String,
-    pub(crate) size: u64,
+    pub letter: String,
+    pub size: u64,
     /// When the box deletes it, in seconds since 1970.
-    pub(crate) until: Option<i64>,
-    pub(crate) stamp: Option<u64>,
+    pub until: Option<i64>,
+    pub stamp: Option<u64>,
     /// If the body is only a part of the letter: the position of its first byte.
-    pub(crate) at: Option<u64>,
+    pub at: Option<u64>,
 }
 
 /// The reply to an announcement: the box has room.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Challenge {
-    pub(crate) challenge: String,
+pub struct Challenge {
+    pub challenge: String,
     /// Whether the box takes a letter in parts.
     #[serde(default)]
-    pub(crate) parts: bool,
+    pub parts: bool,
 }
 
 /// The reply to a posted letter: the host's ledger has recorded it.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Postmark {
-    pub(crate) txid: Option<String>,
-    pub(crate) sha256: String,
+pub struct Postmark {
+    pub txid: Option<String>,
+    pub sha256: String,
     /// Null if the transaction is not final yet.
-    pub(crate) proof: Option<String>,
+    pub proof: Option<String>,
 }
 
 /// The letters in a box, oldest first.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Listing {
+pub struct Listing {
     /// Changes with the list. A request with this tag waits for a change.
-    pub(crate) tag: String,
-    pub(crate) letters: Vec<Listed>,
+    pub tag: String,
+    pub letters: Vec<Listed>,
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Listed {
-    pub(crate) letter: String,
-    pub(crate) size: u64,
+pub struct Listed {
+    pub letter: String,
+    pub size: u64,
 }
 
 /// A Hashcash puzzle for one letter, which makes floods expensive.

@@ -3,19 +3,19 @@
 use super::box_protocol::BoxAddress;
 use super::signed::{Document, Signed};
 use super::{DAY, sealing};
-use crate::error::Result;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha512};
+use wizefs_api::error::Result;
 use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Handover, PublicKey, Vkey};
 
 /// The longest card, in bytes. It has room for more than 400 changes of the key.
-pub(crate) const MOST_BYTES: usize = 256 << 10;
+pub const MOST_BYTES: usize = 256 << 10;
 /// The longest name, in bytes.
 pub(crate) const NAME_BYTES: usize = 64;
 /// Where a node shows its card to everybody.
-pub(crate) const PATH: &str = "/.well-known/wizefs/card";
+pub const PATH: &str = "/.well-known/wizefs/card";
 /// A monthly key must live this long to be used, because a letter may wait at its sender and then in the box.
 const LEAST_LIFE: i64 = 50 * DAY;
 

@@ -2,12 +2,12 @@
 
 use super::sealing::damaged;
 use super::{invalid, is_hex};
-use crate::api::{hex, unhex};
-use crate::error::{Error, Result};
-use crate::proof_check::{self, slice};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::io::{self, Cursor, Read};
+use wizefs_api::error::{Error, Result};
+use wizefs_api::{hex, unhex};
+use wizefs_evidence::proof_check::{self, slice};
 use wizefs_fs::{BucketPath, cipher};
 use wizefs_ledger::{Cause, Content, FileOp, Hashes, Policy, ProofFile, Transaction, Trust};
 

@@ -6,12 +6,12 @@
 use super::card::Monthly;
 use super::sealing::Identities;
 use super::{DAY, random};
-use crate::api::{hex, unhex};
-use crate::error::{Error, Kind, Result};
-use crate::root::Root;
 use bech32::{Bech32, Hrp};
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{hex, unhex};
+use wizefs_datadir::root::Root;
 use wizefs_ledger::{Hash, PublicKey};
 use zeroize::Zeroizing;
 
@@ -88,19 +88,19 @@ fn month_of(time: i64) -> u16 {
 
 /// The content of the file.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Keys {
+pub struct Keys {
     generations: Vec<Generation>,
     /// The name on the card.
-    pub(crate) name: String,
+    pub name: String,
     /// The lines of the boxes. The last one is on the card.
-    pub(crate) boxes: Vec<String>,
+    pub boxes: Vec<String>,
     /// The text of the card. It is here too, because the bucket may be locked.
-    pub(crate) card: String,
+    pub card: String,
 }
 
 impl Keys {
     /// Read the file of a root; `None` if there is none.
-    pub(crate) fn load(root: &Root) -> Result<Option<Keys>> {
+    pub fn load(root: &Root) -> Result<Option<Keys>> {
         let path = root.sealing_key();
         let bytes = match std::fs::read(&path) {
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(None),
@@ -134,7 +134,7 @@ impl Keys {
     }
 
     /// All keys that may open a letter now. The next month is among them, because the clock may have been set back.
-    pub(crate) fn identities(&self, now: i64) -> Identities {
+    pub fn identities(&self, now: i64) -> Identities {
         let mut all = Identities::new();
         for generation in self.generations.iter().rev() {
             let last = month_of(now + MONTH).max(generation.month.saturating_add(KEPT as u16));

@@ -5,15 +5,15 @@ use super::content::FileNote;
 use super::sealing::{Identities, Sealed, damaged};
 use super::signed::{Document, Signed};
 use super::{invalid, is_hex};
-use crate::api::{Call, CallStep};
-use crate::error::{Error, Kind, Result};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::io::{self, BufRead, BufReader, Cursor, Read};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{Call, CallStep};
 
 /// The first line of an opened letter.
-pub(crate) const MAGIC: &str = "wizefs.invalid/letter@v1\n";
+pub const MAGIC: &str = "wizefs.invalid/letter@v1\n";
 /// The longest text, in bytes.
 pub(crate) const TEXT_BYTES: usize = 64 << 10;
 /// The longest session description of a call, in bytes.
@@ -93,7 +93,7 @@ fn call_if_known<'de, D: serde::Deserializer<'de>>(field: D) -> Result<Option<Ca
 }
 
 /// The text of a note with this step. Programs that know no calls show it.
-pub(crate) fn text_of(step: CallStep) -> &'static str {
+pub fn text_of(step: CallStep) -> &'static str {
     match step {
         CallStep::Offer => "I am calling you",
         CallStep::Answer => "I am answering your call",

@@ -1,7 +1,6 @@
 //! Seals and opens streams in the format age v1.
 
 use super::invalid;
-use crate::error::{Error, Kind, Result};
 use age::armor::ArmoredReader;
 use age::secrecy::SecretString;
 use age::stream::StreamWriter;
@@ -10,11 +9,12 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io::{self, BufRead, Cursor, Read, Write};
 use std::rc::Rc;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// For whom something is sealed.
 pub(crate) type Recipient = Box<dyn age::Recipient>;
 /// Keys that may open it.
-pub(crate) type Identities = Vec<Box<dyn age::Identity + Send + Sync>>;
+pub type Identities = Vec<Box<dyn age::Identity + Send + Sync>>;
 
 /// The first bytes of a sealed file.
 pub(crate) const MAGIC: &[u8] = b"age-encryption.org/v1\n";
@@ -29,7 +29,7 @@ const PARSED_BYTES: usize = 32 << 20;
 const SSH_TYPES: [&str; 4] = ["ssh-", "ecdsa-sha2-", "sk-ssh-", "sk-ecdsa-"];
 
 /// Whether a word is meant as a recipient, and not as a name.
-pub(crate) fn is_recipient(text: &str) -> bool {
+pub fn is_recipient(text: &str) -> bool {
     text.starts_with("age1") || is_ssh(text)
 }
 
@@ -38,7 +38,7 @@ fn is_ssh(text: &str) -> bool {
 }
 
 /// A recipient without the comment that a key of SSH has at its end.
-pub(crate) fn without_comment(text: &str) -> String {
+pub fn without_comment(text: &str) -> String {
     if is_ssh(text) { text.split_whitespace().take(2).collect::<Vec<_>>().join(" ") } else { text.to_owned() }
 }
 
@@ -87,15 +87,18 @@ pub(crate) fn passphrase_recipient(passphrase: &[u8]) -> Result<Recipient> {
 }
 
 /// A passphrase as a key.
-pub(crate) fn passphrase_identity(passphrase: &[u8]) -> Result<Identities> {
+pub fn passphrase_identity(passphrase: &[u8]) -> Result<Identities> {
     let mut identity = age::scrypt::Identity::new(as_text(passphrase)?);
     identity.set_max_work_factor((1..=MOST_WORK).rfind(|work| can_afford(*work)).unwrap_or(1));
     Ok(vec![Box::new(identity)])
 }
 
 /// The keys in a file of `age-keygen`.
-pub(crate) fn identities_in(text: &str) -> Option<Identities> {
-    age::IdentityFile::from_buffer(crate::text_file::trimmed(text.as_bytes()).as_bytes()).ok()?.into_identities().ok()
+pub fn identities_in(text: &str) -> Option<Identities> {
+    age::IdentityFile::from_buffer(wizefs_datadir::text_file::trimmed(text.as_bytes()).as_bytes())
+        .ok()?
+        .into_identities()
+        .ok()
 }
 
 /// Bytes that were written, and not read yet.
@@ -156,11 +159,11 @@ impl Read for Limited<'_> {
 }
 
 /// A sealed file, binary or as text, whose header was read.
-pub(crate) struct Sealed<'a>(Decryptor<Box<dyn BufRead + 'a>>);
+pub struct Sealed<'a>(Decryptor<Box<dyn BufRead + 'a>>);
 
 impl<'a> Sealed<'a> {
     /// Read a header of at most `most` bytes. There is a limit, because the time to parse it grows with the square of its length.
-    pub(crate) fn read(input: Box<dyn Read + 'a>, most: u64) -> Result<Sealed<'a>> {
+    pub fn read(input: Box<dyn Read + 'a>, most: u64) -> Result<Sealed<'a>> {
         let (left, not_sealed) =
             (Rc::new(Cell::new(most)), || invalid("it is not a sealed file, or its beginning is damaged"));
         let mut input = ArmoredReader::new(Limited { input, left: Rc::clone(&left) });
@@ -184,12 +187,12 @@ impl<'a> Sealed<'a> {
         header.map(Sealed).map_err(|_| not_sealed())
     }
 
-    pub(crate) fn needs_passphrase(&self) -> bool {
+    pub fn needs_passphrase(&self) -> bool {
         self.0.is_scrypt()
     }
 
     /// The content. Reading fails where it is damaged or cut off.
-    pub(crate) fn open(self, keys: &Identities) -> Result<Box<dyn Read + 'a>> {
+    pub fn open(self, keys: &Identities) -> Result<Box<dyn Read + 'a>> {
         let needs_passphrase = self.needs_passphrase();
         match self.0.decrypt(keys.iter().map(|key| &**key as &dyn age::Identity)) {
             Ok(content) => Ok(Box::new(content)),
@@ -207,6 +210,6 @@ impl<'a> Sealed<'a> {
 }
 
 /// The failure of reading a content.
-pub(crate) fn damaged() -> Error {
+pub fn damaged() -> Error {
     invalid("the sealed file is damaged or incomplete")
 }

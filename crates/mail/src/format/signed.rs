@@ -1,10 +1,10 @@
 //! A line of JSON, and a second line with a wallet's signature over the first.
 
 use super::{invalid, json_line};
-use crate::api::hex;
-use crate::error::Result;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use wizefs_api::error::Result;
+use wizefs_api::hex;
 use wizefs_ledger::{Hash, PublicKey, Wallet};
 
 /// What can be signed.

@@ -8,8 +8,8 @@ use super::letter::{Letter, Note, compose};
 use super::sealing::{self, Sealed};
 use super::signed::Signed;
 use super::{DAY, now};
-use crate::error::Result;
 use std::io::Read;
+use wizefs_api::error::Result;
 use wizefs_ledger::{Handover, Hash, Wallet};
 
 /// The example of a verifier key in the specification of signed notes.

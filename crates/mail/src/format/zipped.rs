@@ -1,9 +1,10 @@
 //! Several files as one zip archive, which is made while it is read.
 
 use super::sealing::Ready;
-use crate::api::PackageFile;
-use crate::package::sink::{Archive, Sink};
 use std::io::{self, Read};
+use wizefs_api::PackageFile;
+use wizefs_evidence::package::sink::Archive;
+use wizefs_evidence::package::sink::Sink;
 
 /// A file of the archive, and its content.
 pub(crate) type Member<'a> = (PackageFile, Box<dyn Read + 'a>);

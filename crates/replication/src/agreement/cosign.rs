@@ -1,49 +1,49 @@
 //! Cosignatures: each node signs checkpoints that match its own log, so that no node can rewrite the log unnoticed.
 
-use super::Cluster;
-use crate::config;
-use crate::error::{Error, Kind, Result};
-use crate::peer::PeerKeys;
+use super::Agreement;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::task::JoinSet;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::config;
 use wizefs_ledger::checkpoint::cosigner_key;
 use wizefs_ledger::stake::StakeKey;
 use wizefs_ledger::{Checkpoint, NodeRecord, Nodes};
+use wizefs_peer::PeerKeys;
 
 /// How long a proof waits for the other nodes.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-impl Cluster<'_> {
+impl Agreement {
     /// Cosign a checkpoint, if this node's own log has the same root at that size. Returns the line to add. The line
     /// does not say that the checkpoint is the newest, because the chain may grow while a proof is made.
     ///
     /// # Errors
     /// [`Kind::Refused`] if it does not.
-    pub(crate) fn cosign(&self, note: &str) -> Result<String> {
+    pub fn cosign(&self, note: &str) -> Result<String> {
         let refused = |why: &str| Error::new(Kind::Refused, format!("this checkpoint is not cosigned: {why}"));
         let stated = Checkpoint::unchecked(note).map_err(|e| refused(&e.to_string()))?;
-        if stated.origin != wizefs_ledger::checkpoint::origin(&self.node.ledger.chain_id()) {
+        if stated.origin != wizefs_ledger::checkpoint::origin(&self.ledger.chain_id()) {
             return Err(refused("it belongs to another log"));
         }
         // The last block of the checkpoint may not be here yet.
         let until = Instant::now() + PATIENCE / 2;
-        while self.node.ledger.size() < stated.size && Instant::now() < until {
+        while self.ledger.size() < stated.size && Instant::now() < until {
             std::thread::sleep(Duration::from_millis(20));
         }
-        if self.node.ledger.log_root(stated.size)? != Some(stated.root) {
+        if self.ledger.log_root(stated.size)? != Some(stated.root) {
             return Err(refused("the log of this node differs, or is not that long yet"));
         }
-        let nodes = self.node.ledger.nodes().ok_or_else(|| refused("this node is alone"))?;
-        let own = nodes.of(self.node.wallet.public()).ok_or_else(|| refused("this node has left the chain"))?;
+        let nodes = self.ledger.nodes().ok_or_else(|| refused("this node is alone"))?;
+        let own = nodes.of(self.ledger.own().public()).ok_or_else(|| refused("this node has left the chain"))?;
         let keys: std::sync::Arc<PeerKeys> = self.links().keys()?;
         let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         Ok(stated.cosign(&witness_name(&stated.origin, own), &keys.cosigner, time))
     }
 
     /// Add cosignatures to a signed checkpoint: this node's own, and those of the nodes that answer in time.
-    pub(crate) fn cosigned(&self, note: &str) -> String {
+    pub(super) fn with_cosignatures(&self, note: &str) -> String {
         let mut note = note.to_owned();
-        let Some(nodes) = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1) else { return note };
+        let Some(nodes) = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1) else { return note };
         let own = self.cosign(&note);
         let lines = self.runtime().map(|runtime| runtime.block_on(self.ask_to_cosign(&nodes, &note)));
         let lines: Vec<String> = own.into_iter().chain(lines.unwrap_or_default()).collect();
@@ -63,7 +63,7 @@ impl Cluster<'_> {
     async fn ask_to_cosign(&self, nodes: &Nodes, note: &str) -> Vec<String> {
         let Ok(stated) = Checkpoint::unchecked(note) else { return Vec::new() };
         let mut asked = JoinSet::new();
-        for other in nodes.list.iter().filter(|node| node.wallet != *self.node.wallet.public()) {
+        for other in nodes.list.iter().filter(|node| node.wallet != *self.ledger.own().public()) {
             let (links, other, note) = (self.links().clone(), other.clone(), note.to_owned());
             if links.heard(other.number).0 {
                 asked.spawn(async move { links.cosign(other.number, note).await.map(|line| (other, line)) });
@@ -91,27 +91,27 @@ impl Cluster<'_> {
 
     /// The names of the nodes in a policy, with the keys of their cosignatures. Under stake, these are the voters. `None` on a node
     /// that is alone.
-    pub(crate) fn cosigners(&self) -> Option<Vec<(String, String)>> {
-        let nodes = self.node.ledger.nodes().filter(|nodes| nodes.list.len() > 1)?;
-        let origin = wizefs_ledger::checkpoint::origin(&self.node.ledger.chain_id());
+    pub fn cosigners(&self) -> Option<Vec<(String, String)>> {
+        let nodes = self.ledger.nodes().filter(|nodes| nodes.list.len() > 1)?;
+        let origin = wizefs_ledger::checkpoint::origin(&self.ledger.chain_id());
         let key = |node: &NodeRecord| cosigner_key(&witness_name(&origin, node), &node.cosigner_key);
         let counted = nodes.list.iter().filter(|node| node.stake > 0 || !nodes.is_staked());
         Some(counted.map(|node| (format!("node:{}", node.name), key(node))).collect())
     }
 
     /// Get the key that checks all proofs, if the chain votes by stake.
-    pub(crate) fn stake_key(&self) -> Result<Option<StakeKey>> {
-        Ok(self.node.ledger.stake_key()?)
+    pub fn stake_key(&self) -> Result<Option<StakeKey>> {
+        Ok(self.ledger.stake_key()?)
     }
 
     /// Get the key that others need for the proofs of this chain: the stake key, or else that of the log.
-    pub(crate) fn proof_key(&self) -> Result<String> {
-        Ok(self.stake_key()?.map_or_else(|| self.node.ledger.vkey(), |key| key.to_string()))
+    pub fn proof_key(&self) -> Result<String> {
+        Ok(self.stake_key()?.map_or_else(|| self.ledger.vkey(), |key| key.to_string()))
     }
 
     /// Keep the stake key in the root folder, where `verify` finds it without a node. Remove it if the chain has none.
     pub(crate) fn save_stake_key(&self) -> Result<()> {
-        let path = self.node.root.stake_keys();
+        let path = self.root.stake_keys();
         match self.stake_key()?.map(|key| format!("{key}\n")) {
             Some(line) if std::fs::read(&path).is_ok_and(|saved| saved == line.as_bytes()) => Ok(()),
             Some(line) => config::save(&path, line.as_bytes(), 0o644),
@@ -121,11 +121,11 @@ impl Cluster<'_> {
         }
     }
 
-    /// Get the policy for the proofs of this chain: the line of the stake key, or else [`Cluster::c2sp_policy`].
+    /// Get the policy for the proofs of this chain: the line of the stake key, or else [`Agreement::c2sp_policy`].
     ///
     /// # Errors
     /// As there.
-    pub(crate) fn policy(&self) -> Result<String> {
+    pub fn policy(&self) -> Result<String> {
         self.stake_key()?.map_or_else(|| self.c2sp_policy(), |key| Ok(format!("{key}\n")))
     }
 
@@ -134,21 +134,21 @@ impl Cluster<'_> {
     ///
     /// # Errors
     /// [`Kind::Refused`] on a node that is alone.
-    pub(crate) fn c2sp_policy(&self) -> Result<String> {
+    pub fn c2sp_policy(&self) -> Result<String> {
         let nodes = self.cosigners().ok_or_else(|| {
             let error = Error::new(Kind::Refused, "only this machine keeps the history, so nobody cosigns it");
             error.hint("its verifier key is a policy: wizefs status --json shows it as vkey")
         })?;
-        let group = match self.node.ledger.voters() {
+        let group = match self.ledger.voters() {
             Some(voters) => group_of("majority", voters.list.len() - voters.may_fail(), &nodes),
             None => majority_group("majority", &nodes),
         };
-        Ok(format!("log {}\n{group}quorum majority\n", self.node.ledger.vkey()))
+        Ok(format!("log {}\n{group}quorum majority\n", self.ledger.vkey()))
     }
 }
 
 /// The lines of a policy that define these witnesses, and a group that needs most of them.
-pub(crate) fn majority_group(group: &str, witnesses: &[(String, String)]) -> String {
+pub fn majority_group(group: &str, witnesses: &[(String, String)]) -> String {
     group_of(group, witnesses.len() / 2 + 1, witnesses)
 }
 

@@ -1,16 +1,9 @@
 //! This node in a chain under stake: the thread that owns the engine, and what others ask of it.
 //!
-//! The engine runs in place of raft. `src/peer/votes.rs` carries its packets, and `src/node/stake/` has its commands.
+//! The engine runs in place of raft. `crates/peer/src/votes.rs` carries its packets, and `crates/replication/src/stake/` has its commands.
 
-mod driver;
-pub(super) mod seat;
-
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::peer::Traffic;
-use crate::peer::packets_in;
+use super::Agreement;
 use axum::body::Body;
-use driver::{Driver, Input};
 use futures_util::StreamExt;
 use parking_lot::{Condvar, Mutex};
 use std::collections::BTreeMap;
@@ -18,8 +11,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use wizefs_cluster::stake::Packet;
 use wizefs_ledger::stake::DoubleSignature;
+use wizefs_peer::{Traffic, packets_in};
 
 /// The most bytes of one node's packets that wait for the engine.
 const MAX_WAITING: usize = 4 << 20;
@@ -30,66 +25,47 @@ const ASK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What the engine's thread tells the other ones.
 #[derive(Default)]
-struct Reports {
+pub(crate) struct Reports {
     /// The number of the last question for the newest block that has its answer.
-    answered: Mutex<u64>,
-    newly_answered: Condvar,
+    pub(crate) answered: Mutex<u64>,
+    pub(crate) newly_answered: Condvar,
     /// The double signatures that are not stated yet.
-    evidence: Mutex<Vec<DoubleSignature>>,
+    pub(crate) evidence: Mutex<Vec<DoubleSignature>>,
     /// Why the engine pauses.
-    trouble: Mutex<Option<String>>,
+    pub(crate) trouble: Mutex<Option<String>>,
     /// Since when this node has had pending transactions or an open vote, and no new block.
-    waits_since: Mutex<Option<Instant>>,
+    pub(crate) waits_since: Mutex<Option<Instant>>,
     /// The voters whose votes on the next block do not arrive. `None` without an open vote.
-    silent: Mutex<Option<Vec<u64>>>,
+    pub(crate) silent: Mutex<Option<Vec<u64>>>,
     /// When the engine began its current step. A thread that hangs cannot report that itself.
-    busy_since: Mutex<Option<Instant>>,
+    pub(crate) busy_since: Mutex<Option<Instant>>,
 }
 
 /// A node from which packets come.
-struct Source {
+pub(crate) struct Source {
     room: Arc<Semaphore>,
     /// Dropping it ends the request that brings them, so that a node has only one on each connection.
     _request: oneshot::Sender<()>,
 }
 
 /// The running engine.
-pub(crate) struct Voting {
-    inputs: mpsc::Sender<Input>,
-    reports: Arc<Reports>,
-    sources: Mutex<BTreeMap<(u64, Traffic), Source>>,
+pub struct Voting {
+    pub(crate) inputs: mpsc::Sender<Input>,
+    pub(crate) reports: Arc<Reports>,
+    pub(crate) sources: Mutex<BTreeMap<(u64, Traffic), Source>>,
     /// The number of the last question for the newest block.
-    asked: AtomicU64,
-    thread: Mutex<Option<JoinHandle<()>>>,
-    started: Instant,
+    pub(crate) asked: AtomicU64,
+    pub(crate) thread: Mutex<Option<JoinHandle<()>>>,
+    pub(crate) started: Instant,
     /// Why the last try to end an abstention has failed.
-    hindrance: Mutex<Option<String>>,
+    pub(crate) hindrance: Mutex<Option<String>>,
     /// Whether this node votes by force, and does not know yet which of its files are old.
-    is_forced: std::sync::atomic::AtomicBool,
+    pub(crate) is_forced: std::sync::atomic::AtomicBool,
 }
 
 impl Voting {
-    /// Start it. Its connections use the caller's runtime.
-    fn start(node: &Arc<Node>, abstains: bool) -> Result<Voting> {
-        let ((inputs, received), reports) = (mpsc::channel(), Arc::<Reports>::default());
-        let driver = Driver::new(node, inputs.clone(), Arc::clone(&reports), abstains)?;
-        let thread = std::thread::Builder::new().name("voting".to_owned()).spawn(move || driver.run(&received));
-        let thread = thread.map_err(|e| Error::io(Kind::Failed, "cannot start a thread", &e))?;
-        let (asked, thread) = (AtomicU64::new(crate::api::now_us()), Mutex::new(Some(thread)));
-        Ok(Voting {
-            inputs,
-            reports,
-            sources: Mutex::default(),
-            asked,
-            thread,
-            started: Instant::now(),
-            hindrance: Mutex::default(),
-            is_forced: false.into(),
-        })
-    }
-
     /// End the thread, and wait for that.
-    fn stop(&self) {
+    pub(crate) fn stop(&self) {
         self.tell(Input::End);
         self.sources.lock().clear();
         if self.thread.lock().take().is_some_and(|thread| thread.join().is_err()) {
@@ -97,17 +73,17 @@ impl Voting {
         }
     }
 
-    fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         self.thread.lock().as_ref().is_none_or(JoinHandle::is_finished)
     }
 
     /// Returns false if the engine has ended.
-    fn tell(&self, input: Input) -> bool {
+    pub(crate) fn tell(&self, input: Input) -> bool {
         self.inputs.send(input).is_ok()
     }
 
     /// Let the pending transactions below `cut` be sent. They and their data must be on the disk.
-    pub(super) fn hand_in_below(&self, cut: u64) {
+    pub(crate) fn hand_in_below(&self, cut: u64) {
         self.tell(Input::HandIn(cut));
     }
 
@@ -122,7 +98,7 @@ impl Voting {
         *answered >= number
     }
 
-    pub(super) fn trouble(&self) -> Option<String> {
+    pub(crate) fn trouble(&self) -> Option<String> {
         const HANG: Duration = Duration::from_secs(20);
 
         if self.reports.busy_since.lock().is_some_and(|since| since.elapsed() > HANG) {
@@ -131,16 +107,16 @@ impl Voting {
         self.reports.trouble.lock().as_ref().map(|why| format!("this node cannot vote: {why}"))
     }
 
-    pub(in crate::node) fn silent_voters(&self) -> Option<Vec<u64>> {
+    pub(super) fn silent_voters(&self) -> Option<Vec<u64>> {
         self.reports.silent.lock().clone()
     }
 
     /// How long this node has had pending transactions or an open vote, and no new block.
-    pub(in crate::node) fn waited(&self) -> Duration {
+    pub(super) fn waited(&self) -> Duration {
         self.reports.waits_since.lock().map_or(Duration::ZERO, |since| since.elapsed())
     }
 
-    pub(in crate::node) fn take_evidence(&self) -> Vec<DoubleSignature> {
+    pub(crate) fn take_evidence(&self) -> Vec<DoubleSignature> {
         std::mem::take(&mut *self.reports.evidence.lock())
     }
 
@@ -160,7 +136,7 @@ impl Voting {
 
     /// Give the engine the packets in a request of node `from`, as long as `is_heard` holds. A node that sends more than the engine
     /// takes has to wait.
-    pub(crate) async fn receive(&self, from: u64, traffic: Traffic, body: Body, is_heard: impl Fn() -> bool) {
+    pub async fn receive(&self, from: u64, traffic: Traffic, body: Body, is_heard: impl Fn() -> bool) {
         let (request, replaced) = oneshot::channel();
         let room = {
             let mut sources = self.sources.lock();
@@ -176,5 +152,29 @@ impl Voting {
                 break;
             }
         }
+    }
+}
+
+pub(crate) enum Input {
+    /// A packet of the node with this number, and its place among those that wait.
+    Packet(u64, Box<Packet>, OwnedSemaphorePermit),
+    HandIn(u64),
+    /// The node with this number cannot be reached.
+    Down(u64),
+    /// More bytes of a large packet have come from the node with this number.
+    Arriving(u64),
+    EndAbstention,
+    /// Somebody waits for the answer to the question with this number, or to a later one.
+    AskNewest(u64),
+    End,
+}
+
+/// What to do on a machine that abstains.
+pub(crate) const HINT: &str = "start the other machines, and it continues by itself. If they cannot go on without its vote: wizefs recover --vote";
+
+impl Agreement {
+    /// Whether this node does not use its vote, because its root folder is a copy.
+    pub(crate) fn abstains(&self) -> bool {
+        self.links().abstains.load(Ordering::Acquire)
     }
 }

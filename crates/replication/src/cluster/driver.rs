@@ -1,37 +1,21 @@
 //! The thread that owns the engine. It brings packets and the time, and does what the engine returns.
 
-use super::Reports;
-use crate::api::now_us;
-use crate::error::Result;
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::cluster::tending::Heard;
-use crate::peer::Outbox;
+use super::Cluster;
+use super::tending::Heard;
+use crate::agreement::voting::{Input, Reports};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::time::Instant;
 use tokio::runtime::Handle;
-use tokio::sync::OwnedSemaphorePermit;
+use wizefs_api::error::Result;
+use wizefs_api::now_us;
 use wizefs_cluster::Listener;
-use wizefs_cluster::stake::{Engine, Event, Now, Packet};
+use wizefs_cluster::stake::{Engine, Event, Now};
 use wizefs_ledger::Ledger;
+use wizefs_peer::Outbox;
 
 /// The most inputs after which the engine does what is due.
 const MAX_BATCH: usize = 256;
-
-pub(super) enum Input {
-    /// A packet of the node with this number, and its place among those that wait.
-    Packet(u64, Box<Packet>, OwnedSemaphorePermit),
-    HandIn(u64),
-    /// The node with this number cannot be reached.
-    Down(u64),
-    /// More bytes of a large packet have come from the node with this number.
-    Arriving(u64),
-    EndAbstention,
-    /// Somebody waits for the answer to the question with this number, or to a later one.
-    AskNewest(u64),
-    End,
-}
 
 pub(super) struct Driver {
     engine: Engine,
@@ -50,21 +34,22 @@ pub(super) struct Driver {
 
 impl Driver {
     pub(super) fn new(
-        node: &Arc<Node>,
+        cluster: &Arc<Cluster>,
         inputs: Sender<Input>,
         reports: Arc<Reports>,
         abstains: bool,
     ) -> Result<Driver> {
-        let (cluster, ledger) = (Cluster::of(node), Arc::clone(&node.ledger));
-        let key = cluster.links().keys()?.cosigner.clone();
-        let mut engine = Engine::new(cluster.own_number().unwrap_or_default(), key, Arc::clone(&ledger), now_us());
+        let ledger = Arc::clone(&cluster.ledger);
+        let key = cluster.agreement.links().keys()?.cosigner.clone();
+        let mut engine =
+            Engine::new(cluster.members.own_number().unwrap_or_default(), key, Arc::clone(&ledger), now_us());
         engine.abstain(abstains);
         let note_down = move |number| drop(inputs.send(Input::Down(number)));
         Ok(Driver {
             engine,
             ledger,
-            outbox: Outbox::new(Arc::clone(cluster.links()), Handle::current(), note_down),
-            heard: Heard(Arc::downgrade(node)),
+            outbox: Outbox::new(Arc::clone(cluster.agreement.links()), Handle::current(), note_down),
+            heard: Heard(Arc::downgrade(cluster)),
             reports,
             started: Instant::now(),
             ready: 0,

@@ -1,17 +1,13 @@
 //! Starts and ends raft or the voting as the list of nodes changes, and greets the other nodes.
 
-use super::Cluster;
-use super::voting::seat;
-use crate::error::{Kind, Result};
-use crate::node::Node;
-use crate::node::copies::Copies;
-use crate::node::copies::Readers;
-use crate::peer::Ways;
+use super::{Cluster, seat};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
-use wizefs_cluster::{Cluster as Consensus, Listener, Timing};
+use wizefs_api::error::{Kind, Result};
+use wizefs_cluster::{Cluster as Raft, Listener, Timing};
 use wizefs_ledger::{BucketId, Standing};
+use wizefs_peer::Ways;
 
 /// Interval between checks whether the list of nodes has changed.
 const LOOK: Duration = Duration::from_millis(500);
@@ -27,29 +23,29 @@ const FAREWELL: Duration = Duration::from_secs(30);
 const LINGER: Duration = Duration::from_secs(3);
 
 /// Notifies the node of blocks that were sealed together.
-pub(super) struct Heard(pub(super) Weak<Node>);
+pub(super) struct Heard(pub(super) Weak<Cluster>);
 
 impl Listener for Heard {
     fn adopted(&self, changes: &[(BucketId, u64)]) {
-        if let Some(node) = self.0.upgrade() {
-            node.sealer.sealed(&node, changes);
-            Copies::of(&node).notify_block();
+        if let Some(cluster) = self.0.upgrade() {
+            cluster.chain.sealer.sealed(&cluster.chain, changes);
+            cluster.local_copies.notify_block();
         }
     }
 
     fn disagrees(&self, why: &str) {
         tracing::error!(why, "this node no longer follows the others");
-        if let Some(node) = self.0.upgrade() {
+        if let Some(cluster) = self.0.upgrade() {
             let text = format!(
                 "this node disagrees with the others: {why}. To get their chain: wizefs leave NODE on another machine, and here wizefs join INVITATION --again"
             );
-            *node.cluster.trouble.lock() = Some(text);
+            *cluster.trouble.lock() = Some(text);
         }
     }
 }
 
 /// Take part in the cluster exactly while the chain has several nodes and this is one of them.
-pub(super) async fn tend(node: Weak<Node>) {
+pub(super) async fn tend(weak: Weak<Cluster>) {
     let (mut since, mut greeted) = (Instant::now(), None::<Instant>);
     let mut started = Instant::now();
     let mut fetch = super::successors::Fetch::default();
@@ -57,111 +53,110 @@ pub(super) async fn tend(node: Weak<Node>) {
     let mut pause = Duration::ZERO;
     loop {
         tokio::time::sleep(std::mem::replace(&mut pause, LOOK)).await;
-        let Some(node) = node.upgrade().filter(|node| !node.is_stopping()) else { return };
-        fetch.step(&node).await;
-        if Cluster::of(&node).is_staked() {
-            note_start(&node, seat::take_seat(&node).await);
-            greet_in_turn(&node, &mut greeted);
+        let Some(cluster) = weak.upgrade().filter(|cluster| !cluster.runner.is_stopping()) else { return };
+        fetch.step(&cluster).await;
+        if cluster.members.is_staked() {
+            note_start(&cluster, seat::take_seat(&cluster).await);
+            greet_in_turn(&cluster, &mut greeted);
             since = Instant::now();
             continue;
         }
-        let standing = node.ledger.standing();
-        if Cluster::of(&node).voting().is_some() {
+        let standing = cluster.ledger.standing();
+        if cluster.agreement.voting().is_some() {
             if since.elapsed() > LINGER {
-                part(&node, standing).await;
+                part(&cluster, standing).await;
             }
             continue;
         }
-        let cluster = Cluster::of(&node).consensus();
-        if (standing == Standing::Together) == cluster.is_some() {
+        let raft = cluster.agreement.consensus();
+        if (standing == Standing::Together) == raft.is_some() {
             since = Instant::now();
         }
-        match (standing, cluster) {
+        match (standing, raft) {
             (Standing::Together, None) => {
-                note_start(&node, take_part(&node).await);
+                note_start(&cluster, take_part(&cluster).await);
                 started = Instant::now();
-                greet_in_turn(&node, &mut greeted);
+                greet_in_turn(&cluster, &mut greeted);
             }
             // This node was set back, or has a new number because of that.
-            (Standing::Together, Some(cluster))
-                if node.cluster.links.is_set_back() || Cluster::of(&node).own_number() != Some(cluster.number()) =>
+            (Standing::Together, Some(raft))
+                if cluster.agreement.links.is_set_back() || cluster.members.own_number() != Some(raft.number()) =>
             {
-                Cluster::of(&node).end_sealing_together().await;
+                cluster.end_sealing_together().await;
             }
-            (Standing::Together, Some(cluster)) if started.elapsed() > RESTART && needs_restart(&node, &cluster) => {
-                tracing::error!(why = cluster.trouble(), "raft has ended, and is started again");
-                Cluster::of(&node).end_sealing_together().await;
+            (Standing::Together, Some(raft)) if started.elapsed() > RESTART && needs_restart(&cluster, &raft) => {
+                tracing::error!(why = raft.trouble(), "raft has ended, and is started again");
+                cluster.end_sealing_together().await;
                 pause = Duration::ZERO;
             }
-            (Standing::Together, Some(cluster)) => {
-                greet_in_turn(&node, &mut greeted);
-                let is_left_out = cluster.master().is_none() && started.elapsed() > FIRST_CALL;
-                if node.cluster.is_behind.swap(false, Ordering::AcqRel) || is_left_out {
-                    cluster.look_for_blocks().await;
+            (Standing::Together, Some(raft)) => {
+                greet_in_turn(&cluster, &mut greeted);
+                let is_left_out = raft.master().is_none() && started.elapsed() > FIRST_CALL;
+                if cluster.is_behind.swap(false, Ordering::AcqRel) || is_left_out {
+                    raft.look_for_blocks().await;
                 }
             }
-            (Standing::Alone | Standing::Gone, Some(cluster)) => {
-                greet_in_turn(&node, &mut greeted);
-                let is_refused = node.cluster.refused.lock().is_some_and(|since| since.elapsed() > GREET);
+            (Standing::Alone | Standing::Gone, Some(raft)) => {
+                greet_in_turn(&cluster, &mut greeted);
+                let is_refused = cluster.agreement.refused.lock().is_some_and(|since| since.elapsed() > GREET);
                 let is_over = match standing {
-                    Standing::Alone => cluster.members().len() < 2,
+                    Standing::Alone => raft.members().len() < 2,
                     // A master that has left may never hear of the next one.
                     _ if is_refused => true,
-                    _ => cluster.master() != Some(cluster.number()) && !cluster.is_counted().await,
+                    _ => raft.master() != Some(raft.number()) && !raft.is_counted().await,
                 };
                 if is_over || since.elapsed() > FAREWELL {
-                    part(&node, standing).await;
+                    part(&cluster, standing).await;
                 }
             }
-            (Standing::Gone, None) if Cluster::of(&node).address().is_some() => part(&node, standing).await,
+            (Standing::Gone, None) if cluster.agreement.address().is_some() => part(&cluster, standing).await,
             _ => {}
         }
     }
 }
 
-fn note_start(node: &Node, started: Result<()>) {
+fn note_start(cluster: &Cluster, started: Result<()>) {
     let error = started.err().map(|error| format!("this node cannot seal with the others: {error}"));
     error.iter().for_each(|error| tracing::error!("{error}"));
-    *node.cluster.start_error.lock() = error;
+    *cluster.start_error.lock() = error;
 }
 
 /// Whether raft has ended for a reason that a new start may cure. A block that this node refuses, or damage, would end it
 /// again.
-fn needs_restart(node: &Node, cluster: &Consensus) -> bool {
-    cluster.has_ended() && node.cluster.trouble.lock().is_none() && node.ledger.poisoned().is_none()
+fn needs_restart(cluster: &Cluster, raft: &Raft) -> bool {
+    raft.has_ended() && cluster.trouble.lock().is_none() && cluster.ledger.poisoned().is_none()
 }
 
-async fn take_part(node: &Arc<Node>) -> Result<()> {
-    Cluster::of(node).open_port(None).await?;
-    if !Cluster::of(node).may_take_part().await? || node.ledger.is_staked() {
+async fn take_part(cluster: &Arc<Cluster>) -> Result<()> {
+    cluster.open_port(None).await?;
+    if !cluster.may_take_part().await? || cluster.ledger.is_staked() {
         return Ok(());
     }
     // This root may have voted by stake before it joined again.
-    Cluster::of(node).save_stake_key()?;
-    Readers::of(node).note_trust()?;
-    let number = Cluster::of(node).own_number().unwrap_or_default();
-    let ways = Arc::new(Ways(Arc::clone(&node.cluster.links)));
-    let heard = Arc::new(Heard(Arc::downgrade(node)));
-    let cluster = Consensus::start(number, Arc::clone(&node.ledger), ways, heard, Timing::default()).await;
-    let cluster = cluster?;
-    *node.cluster.consensus.write() = Some(cluster);
+    cluster.agreement.save_stake_key()?;
+    cluster.readers.note_trust()?;
+    let number = cluster.members.own_number().unwrap_or_default();
+    let ways = Arc::new(Ways(Arc::clone(&cluster.agreement.links)));
+    let heard = Arc::new(Heard(Arc::downgrade(cluster)));
+    let raft = Raft::start(number, Arc::clone(&cluster.ledger), ways, heard, Timing::default()).await?;
+    *cluster.agreement.consensus.write() = Some(raft);
     tracing::info!(number, "sealing together with the other nodes");
     Ok(())
 }
 
 /// Leave the cluster, because this node is now the only one, or is no longer on the chain.
-pub(super) async fn part(node: &Arc<Node>, standing: Standing) {
-    Cluster::of(node).end_sealing_together().await;
-    *node.cluster.refused.lock() = None;
-    node.cluster.ready.store(0, Ordering::Release);
-    if let Err(error) = Consensus::clear(&node.ledger) {
+pub(super) async fn part(cluster: &Arc<Cluster>, standing: Standing) {
+    cluster.end_sealing_together().await;
+    *cluster.agreement.refused.lock() = None;
+    cluster.agreement.ready.store(0, Ordering::Release);
+    if let Err(error) = Raft::clear(&cluster.ledger) {
         tracing::warn!(%error, "cannot delete raft's rows from the ledger");
     }
-    if let Err(error) = Cluster::of(node).forget_place() {
+    if let Err(error) = cluster.forget_place() {
         tracing::warn!(%error, "cannot delete a row from the ledger");
     }
     if standing == Standing::Gone
-        && let Err(error) = Cluster::of(node).close_port()
+        && let Err(error) = cluster.close_port()
     {
         tracing::warn!(%error, "the port for other nodes opens again at the next start");
     }
@@ -169,28 +164,28 @@ pub(super) async fn part(node: &Arc<Node>, standing: Standing) {
 }
 
 /// Greet the other nodes if they were last greeted some time ago.
-fn greet_in_turn(node: &Arc<Node>, greeted: &mut Option<Instant>) {
+fn greet_in_turn(cluster: &Arc<Cluster>, greeted: &mut Option<Instant>) {
     if greeted.is_none_or(|greeted| greeted.elapsed() > GREET) {
         *greeted = Some(Instant::now());
-        greet(node);
+        greet(cluster);
     }
 }
 
 /// Greet all other nodes at the same time.
-fn greet(node: &Arc<Node>) {
-    let own = *node.wallet.public();
-    for other in node.ledger.nodes().into_iter().flat_map(|nodes| nodes.list).filter(|other| other.wallet != own) {
-        let node = Arc::clone(node);
+fn greet(cluster: &Arc<Cluster>) {
+    let own = *cluster.ledger.own().public();
+    for other in cluster.ledger.nodes().into_iter().flat_map(|nodes| nodes.list).filter(|other| other.wallet != own) {
+        let cluster = Arc::clone(cluster);
         tokio::spawn(async move {
-            match node.cluster.links.greet(other.number).await {
-                Ok(()) => *node.cluster.refused.lock() = None,
+            match cluster.agreement.links.greet(other.number).await {
+                Ok(()) => *cluster.agreement.refused.lock() = None,
                 Err(error) if error.kind == Kind::Refused => {
                     tracing::warn!(%error, node = %other.name, "it refuses this node");
                 }
                 Err(error) => {
                     tracing::debug!(%error, node = %other.name, "not reachable");
                     if error.kind == Kind::Unauthorised {
-                        node.cluster.refused.lock().get_or_insert_with(Instant::now);
+                        cluster.agreement.refused.lock().get_or_insert_with(Instant::now);
                     }
                 }
             }

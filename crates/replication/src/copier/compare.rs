@@ -1,14 +1,13 @@
 //! Compares all metadata of a copy with that of its home: before the copy becomes the home, and after the home could not be asked.
 
-use super::Copies;
-use super::sink::{HasMetadata, Marks, ToDo};
-use crate::error::{Error, Kind, Result, listed};
-use crate::node::cluster::Cluster;
-use crate::peer::copying::{Comparison, Source};
+use super::Copier;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+use wizefs_api::error::{Error, Kind, Result, listed};
 use wizefs_ledger::{Bucket, BucketId, NodeRecord, TreePath};
+use wizefs_peer::copying::{Comparison, Source};
+use wizefs_storage::buckets::follower::{HasMetadata, Marks, ToDo};
 
 /// Interval between questions whether a home can send the metadata that a copy lacks.
 const PROBE_INTERVAL: Duration = Duration::from_secs(60);
@@ -62,25 +61,25 @@ impl Comparisons {
     }
 }
 
-impl Copies<'_> {
+impl Copier {
     /// Have the future home of a bucket of this node compare all metadata with this one's.
     ///
     /// # Errors
     /// [`Kind::Refused`] names what it cannot keep; [`Kind::Busy`] if it makes no progress.
-    pub(super) fn expect_metadata_kept(&self, bucket: &Bucket, new: &NodeRecord) -> Result<()> {
+    pub(crate) fn expect_metadata_kept(&self, bucket: &Bucket, new: &NodeRecord) -> Result<()> {
         let (name, node) = (&bucket.record.name, &new.name);
-        let source = Source { links: self.links(), node: new.number, bucket: &bucket.id };
+        let source = Source { links: self.agreement.links(), node: new.number, bucket: &bucket.id };
         let number = jiff::Timestamp::now().as_microsecond().unsigned_abs();
         let (mut paths, mut moved) = (0, Instant::now());
         let losses = loop {
-            let comparison = Cluster::of(self.node).runtime()?.block_on(source.compare(number))?;
+            let comparison = self.agreement.runtime()?.block_on(source.compare(number))?;
             if comparison.is_done {
                 break comparison.losses;
             }
             if comparison.paths != paths {
                 (paths, moved) = (comparison.paths, Instant::now());
             }
-            if moved.elapsed() > TIMEOUT || self.node.is_stopping() {
+            if moved.elapsed() > TIMEOUT || self.runner.is_stopping() {
                 let text = format!("{node} does not have the attributes of all files of {name} yet");
                 return Err(Error::new(Kind::Busy, text).hint("try again later"));
             }
@@ -92,19 +91,19 @@ impl Copies<'_> {
     }
 
     /// Begin the comparison with this number for the home of a bucket, or say how far it is.
-    pub(crate) fn compare(&self, bucket: &BucketId, number: u64) -> Comparison {
-        let mut requests = self.state.metadata.requests.lock();
+    pub fn compare(&self, bucket: &BucketId, number: u64) -> Comparison {
+        let mut requests = self.metadata.requests.lock();
         if let Some(request) = requests.get(bucket).filter(|request| request.number == number) {
             return request.comparison.clone();
         }
         requests.insert(*bucket, Request { number, has_begun: false, comparison: Comparison::default() });
-        self.wake_copying();
+        self.local_copies.wake_copying();
         Comparison::default()
     }
 
     /// Mark all of a copy if its home has asked for that, or can now send metadata that the copy lacks.
     pub(super) fn begin_comparison(&self, bucket: &Bucket) -> Result<()> {
-        let (ledger, id, state) = (&self.node.ledger, &bucket.id, &self.state.metadata);
+        let (ledger, id, state) = (&self.ledger, &bucket.id, &self.metadata);
         let requested = state.requests.lock().get(id).filter(|request| !request.has_begun).map(|it| it.number);
         let has_all = HasMetadata::of(ledger, id)? == HasMetadata::All;
         if requested.is_none() && (has_all || !self.can_ask_home(bucket)) {
@@ -119,9 +118,9 @@ impl Copies<'_> {
     }
 
     fn can_ask_home(&self, bucket: &Bucket) -> bool {
-        let probed = &self.state.metadata.probed;
-        let home = Cluster::of(self.node).others().into_iter().find(|node| node.wallet == bucket.record.owner);
-        let Some(home) = home.filter(|home| self.links().heard(home.number).0) else { return false };
+        let probed = &self.metadata.probed;
+        let home = self.members.others().into_iter().find(|node| node.wallet == bucket.record.owner);
+        let Some(home) = home.filter(|home| self.agreement.links().heard(home.number).0) else { return false };
         if probed.lock().get(&bucket.id).is_some_and(|last| last.elapsed() < PROBE_INTERVAL) {
             return false;
         }
@@ -131,7 +130,7 @@ impl Copies<'_> {
 
     /// Whether a node is there, has the bucket, and is new enough to send metadata.
     pub(super) fn answers_for_metadata(&self, bucket: &Bucket, node: u64) -> bool {
-        let source = Source { links: self.links(), node, bucket: &bucket.id };
-        Cluster::of(self.node).runtime().is_ok_and(|runtime| runtime.block_on(source.metadata(&[])).is_ok())
+        let source = Source { links: self.agreement.links(), node, bucket: &bucket.id };
+        self.agreement.runtime().is_ok_and(|runtime| runtime.block_on(source.metadata(&[])).is_ok())
     }
 }

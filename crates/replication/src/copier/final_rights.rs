@@ -3,24 +3,22 @@
 //! A copy always has the recorded modes. Before programs use it, an entry whose group or ACL is unknown or cannot be set is closed.
 //! The log gets that mode only if they are unknown.
 
-use super::Copies;
-use super::distrust::{own_user, without_set_id};
-use super::mirror::bucket_path;
+use super::Copier;
 use super::rollback::named;
-use crate::error::Result;
-use crate::name::BucketName;
-use crate::node::exclusions::Exclusions;
-use crate::node::health::incidents;
-use crate::node::past::top_folder;
-use crate::node::snapshots::{Rights, RightsAt, Snapshots};
-use crate::problem::{Code, Problem};
-use crate::warning::{self, Warning};
 use std::collections::BTreeMap;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
+use wizefs_api::warning::{self, Warning};
 use wizefs_fs::{Replacing, Restoring, Source};
 use wizefs_ledger::{Bucket, Cause, Entry, FileOp, TreePath};
+use wizefs_storage::buckets::rights::distrust::{own_user, without_set_id};
+use wizefs_storage::buckets::rights::{Rights, RightsAt, top_folder};
+use wizefs_storage::exclusions::Exclusions;
+use wizefs_storage::ledger_paths::bucket_path;
+use wizefs_storage::snapshots::Snapshots;
 
 struct Walk<'a> {
-    copies: &'a Copies<'a>,
+    copier: &'a Copier,
     bucket: &'a Bucket,
     files: Restoring,
     rights: RightsAt,
@@ -33,7 +31,7 @@ struct Walk<'a> {
     inexact: BTreeMap<String, Vec<String>>,
 }
 
-impl Copies<'_> {
+impl Copier {
     /// Returns what the user must know.
     pub(super) fn give_final_rights(
         &self,
@@ -41,25 +39,25 @@ impl Copies<'_> {
         bucket: &Bucket,
         is_takeover: bool,
     ) -> Result<Vec<Warning>> {
-        let past = self.past_of(&bucket.id)?;
-        let rights = RightsAt::new(self.node, &past, past.end())?;
+        let past = self.readers.past_of(&bucket.id)?;
+        let rights = RightsAt::new(&self.buckets, &past, past.end())?;
         if is_takeover && rights.exact().is_none() {
             return Ok(Vec::new());
         }
 
-        let has_snapshot = Snapshots::of(self.node, &bucket.id).position(past.end())?.snapshot().is_some();
-        if has_snapshot && rights.exact().is_none() && !Snapshots::of(self.node, &bucket.id).is_archive()? {
-            self.note_warnings(name, [warning::store_lacks_metadata(name)])?;
+        let has_snapshot = Snapshots::of(&self.ledger, &bucket.id).position(past.end())?.snapshot().is_some();
+        if has_snapshot && rights.exact().is_none() && !Snapshots::of(&self.ledger, &bucket.id).is_archive()? {
+            self.buckets.note_warnings(name, [warning::store_lacks_metadata(name)])?;
         }
 
-        let open = self.node.stored_bucket(name)?;
+        let open = self.buckets.stored_bucket(name)?;
         let fs = open.fs()?;
         let files = Restoring::of(&fs.stored())?;
         let top = top_folder(&bucket.id, bucket.record.mode);
-        let owner = rights.of(self.node, &TreePath::root(), &top, None)?.metadata;
+        let owner = rights.of(&self.buckets, &TreePath::root(), &top, None)?.metadata;
         let former_user = (own_user().0 != 0 && owner.uid != own_user().0).then_some((owner.uid, owner.gid));
         let mut walk = Walk {
-            copies: self,
+            copier: self,
             bucket,
             files,
             rights,
@@ -69,13 +67,13 @@ impl Copies<'_> {
             inexact: BTreeMap::new(),
         };
 
-        let exclusions = Exclusions::of(self.node, &bucket.id)?;
+        let exclusions = Exclusions::of(&self.buckets, &bucket.id)?;
         let mut left = vec![(TreePath::root(), top)];
         while let Some((path, entry)) = left.pop() {
             if entry.is_directory() {
-                let children = self.node.ledger.list(&bucket.id, &path)?.unwrap_or_default();
+                let children = self.ledger.list(&bucket.id, &path)?.unwrap_or_default();
                 let children = children.into_iter().filter_map(|(name, entry)| Some((path.join(&name)?, entry)));
-                left.extend(exclusions.included(self.node, children.collect())?);
+                left.extend(exclusions.included(&self.chain, children.collect())?);
                 walk.make_specials(&path, &entry)?;
             }
             walk.give(&path, &entry)?;
@@ -95,44 +93,18 @@ impl Copies<'_> {
 
     /// A rescued machine of a cluster states nothing before it has heard from the others.
     pub(super) fn can_state(&self, bucket: &Bucket, is_takeover: bool) -> bool {
-        let is_alone = self.node.ledger.standing() == wizefs_ledger::Standing::Alone;
-        bucket.record.owner == *self.node.wallet.public() && (is_takeover || is_alone)
+        let is_alone = self.ledger.standing() == wizefs_ledger::Standing::Alone;
+        bucket.record.owner == *self.ledger.own().public() && (is_takeover || is_alone)
     }
 
-    /// Keep what a rescue or a takeover has to say, for its command and for the list of problems.
-    pub(in crate::node) fn note_warnings(
-        &self,
-        name: &BucketName,
-        warnings: impl IntoIterator<Item = Warning>,
-    ) -> Result<()> {
-        let mut all = self.state.warnings.lock();
-        let known = all.entry(name.clone()).or_default();
-        let before = known.len();
-        for warning in warnings {
-            if !known.contains(&warning) {
-                known.push(warning);
-            }
-        }
-        if known.len() == before {
-            return Ok(());
-        }
-
-        self.report_recovery(name, &warning::joined(known))
-    }
-
-    pub(super) fn report_recovery(&self, name: &BucketName, warning: &str) -> Result<()> {
-        let problem = Problem::new(Code::RECOVERY_DIFFERS, name, format!("that {warning}"), "check these files");
-        incidents::add(self.node, problem, self.node.runner.now_us())
-    }
-
-    pub(crate) fn take_warnings(&self, name: &BucketName) -> Vec<Warning> {
-        self.state.warnings.lock().remove(name).unwrap_or_default()
+    pub fn take_warnings(&self, name: &BucketName) -> Vec<Warning> {
+        self.buckets.warnings.lock().remove(name).unwrap_or_default()
     }
 }
 
 impl Walk<'_> {
     fn make_specials(&mut self, folder: &TreePath, entry: &Entry) -> Result<()> {
-        for (special, rights) in self.rights.specials_in(self.copies.node, folder, entry)? {
+        for (special, rights) in self.rights.specials_in(&self.copier.buckets, folder, entry)? {
             let Some(path) = folder.join(&special.name) else { continue };
             // If the error is not that the name is free, writing fails too and names the path.
             if self.files.metadata(&bucket_path(&path)?).is_err() {
@@ -156,7 +128,7 @@ impl Walk<'_> {
 
         let recorded = self.files.recorded_metadata(&at)?;
         let known = (self.is_takeover || path.is_root()).then_some(&recorded);
-        let mut rights = self.rights.of(self.copies.node, path, entry, known)?.without_revoked();
+        let mut rights = self.rights.of(&self.copier.buckets, path, entry, known)?.without_revoked();
         if path.is_root() && !rights.is_listed && self.may_have_had_private_top()? {
             rights.close();
             let problem = "lost their ACLs and later changes of owners, because there is no snapshot";
@@ -183,13 +155,13 @@ impl Walk<'_> {
     fn settle_mode(&mut self, path: &TreePath, entry: &Entry) -> Result<()> {
         let at = bucket_path(path)?;
         let mode = self.files.recorded_metadata(&at)?.mode;
-        match entry.mode().filter(|_| !path.is_root() && !self.copies.has_mode(&self.bucket.id, entry, mode)) {
-            Some(recorded) if self.copies.node.ledger.has_strangers() && self.is_takeover => {
+        match entry.mode().filter(|_| !path.is_root() && !self.copier.buckets.has_mode(&self.bucket.id, entry, mode)) {
+            Some(recorded) if self.copier.ledger.has_strangers() && self.is_takeover => {
                 let mut stated = self.files.metadata(&at)?;
                 stated.mode = without_set_id(recorded);
                 self.files.stand_in_for(&at, &stated)?;
             }
-            Some(_) => self.new_modes.push(self.copies.change_to(path, entry, mode)),
+            Some(_) => self.new_modes.push(self.copier.change_to(path, entry, mode)),
             None => {}
         }
         Ok(())
@@ -197,9 +169,8 @@ impl Walk<'_> {
 
     /// The top folder may have been all that kept other accounts out. The store has that of an adopted folder.
     fn may_have_had_private_top(&self) -> Result<bool> {
-        let node = self.copies.node;
-        let snapshots = Snapshots::of(node, &self.bucket.id);
-        let is_adopted = node.conf(&BucketName::new(self.bucket.record.name.as_str())?)?.adopted;
+        let snapshots = Snapshots::of(&self.copier.ledger, &self.bucket.id);
+        let is_adopted = self.copier.catalog.conf(&BucketName::new(self.bucket.record.name.as_str())?)?.adopted;
         Ok(own_user().0 == 0 && !is_adopted && !snapshots.is_archive()? && !snapshots.has_only_commands(0..u64::MAX)?)
     }
 

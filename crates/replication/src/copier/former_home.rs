@@ -1,53 +1,52 @@
 //! Turns a bucket into a copy after it has got another home.
 
-use super::Copies;
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::{BucketKind, BucketName};
-use crate::node::copies::sink::{self, ToDo};
-use crate::notary::bucket_key;
-use crate::registry::BucketConf;
-use crate::root::rows::Base;
+use super::Copier;
 use std::ffi::OsStr;
 use std::fs::{DirBuilder, File};
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::root::rows::{self, Base, bucket_key};
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::{Bucket, BucketId, Content, Row};
+use wizefs_storage::buckets::follower::{self, ToDo};
 
 /// Folder for the files of an archive until all of them are unpacked.
 const UNPACKING: &str = "unpacking";
 
-impl Copies<'_> {
+impl Copier {
     /// Turn a bucket of this node into a copy. The work that only this machine has is set aside first.
     pub(super) fn leave_home(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
         self.end_changes(name, bucket)?;
-        if bucket.record.owner != *self.node.wallet.public() {
-            self.node.ledger.write_local(&[(sink::behind_row(&bucket.id), None)])?;
+        if bucket.record.owner != *self.ledger.own().public() {
+            self.ledger.write_local(&[(rows::behind(&bucket.id), None)])?;
         }
-        let open = self.node.stored_bucket(name)?;
+        let open = self.buckets.stored_bucket(name)?;
         let used = open.fs()?;
         let fs = used.stored();
         let differing = self.set_own_work_aside(name, bucket, &fs)?;
         if !matches!(fs, AnyBucket::Loopback(_)) {
-            let folder = self.node.registry.lock().state_dir(name).join(UNPACKING);
+            let folder = self.catalog.registry.lock().state_dir(name).join(UNPACKING);
             self.unpack(&fs, &bucket.id, &folder)?;
             drop(fs);
             drop(used);
             drop(open);
-            return self.node.switch_kind(name, &|| self.become_folder(name, &bucket.id, &folder));
+            return self.mounts.switch_kind(name, &|| self.become_folder(name, &bucket.id, &folder));
         }
-        self.node.leave_key(name)?;
+        self.buckets.leave_key(name)?;
         let mut rows = self.rows_after_leaving(&bucket.id);
-        rows.extend(differing.iter().map(|path| sink::to_do(&bucket.id, path.as_bytes(), ToDo::Read)));
-        Ok(self.node.ledger.write_local(&rows)?)
+        rows.extend(differing.iter().map(|path| follower::to_do(&bucket.id, path.as_bytes(), ToDo::Read)));
+        Ok(self.ledger.write_local(&rows)?)
     }
 
     /// The rows that make a former home a copy. The last change number goes, because the new home numbers the changes.
     fn rows_after_leaving(&self, id: &BucketId) -> Vec<Row> {
         let mut rows = vec![(bucket_key(id, b'#', &[]), None), (Base::key(id), None)];
-        rows.extend(sink::rows_of_new_copy(id, self.node.ledger.size()));
+        rows.extend(follower::rows_of_new_copy(id, self.ledger.size()));
         rows
     }
 
@@ -58,16 +57,16 @@ impl Copies<'_> {
     /// [`Kind::Busy`] names such files.
     pub(super) fn end_changes(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
         // With this row, the bucket also catches up if it is handed back meanwhile.
-        let (ledger, row) = (&self.node.ledger, sink::behind_row(&bucket.id));
+        let (ledger, row) = (&self.ledger, rows::behind(&bucket.id));
         if ledger.local(&row)?.is_none() {
-            self.node
+            self.mounts
                 .switch_role(name, &|| ledger.write_local(&[(row.clone(), Some(Vec::new()))]).map_err(Error::from))?;
         }
-        self.node.wait_for_requests(name)?;
-        let mut written = self.node.stored_bucket(name)?.fs()?.written()?;
+        self.mounts.wait_for_requests(name)?;
+        let mut written = self.buckets.stored_bucket(name)?.fs()?.written()?;
         if written.is_empty() {
             // A program may have outlived a killed node.
-            written = self.node.stored_bucket(name)?.fs()?.stored().record()?.open_writers;
+            written = self.buckets.stored_bucket(name)?.fs()?.stored().record()?.open_writers;
         }
         if !written.is_empty() {
             written.sort();
@@ -75,10 +74,10 @@ impl Copies<'_> {
             let text = format!("a program on this former home still writes {}, and must close that", listed(&files));
             return Err(Error::new(Kind::Busy, text));
         }
-        self.node.show_read_only(name, true);
+        self.mounts.show_read_only(name, true);
         // Seal what is pending. Otherwise it would look as if it were on the chain. It comes too late to change
         // anything there.
-        self.node.seal().map(drop)
+        self.chain.seal().map(drop)
     }
 
     /// Write the files of an archive that are as the chain says to a folder. The others are fetched later.
@@ -91,7 +90,7 @@ impl Copies<'_> {
             _ => make_folder(folder).map_err(cannot)?,
         }
         let mut unpacked = Ok(());
-        let visited = self.node.ledger.entries(id, &mut |path, entry| {
+        let visited = self.ledger.entries(id, &mut |path, entry| {
             let content = match entry.leaf().map(|leaf| &leaf.content) {
                 Some(Content::File { size, hashes: Some(hashes), .. }) => Some((*size, hashes.blake3)),
                 _ => None,
@@ -116,8 +115,8 @@ impl Copies<'_> {
 
     /// Continue a bucket that was an archive as a folder. An adopted archive stays where it is.
     fn become_folder(&self, name: &BucketName, id: &BucketId, unpacked: &Path) -> Result<()> {
-        let old = self.node.conf(name)?;
-        let mut registry = self.node.registry.lock();
+        let old = self.catalog.conf(name)?;
+        let mut registry = self.catalog.registry.lock();
         let backing = registry.own_backing(name, BucketKind::Loopback);
         let moved = match wizefs_fs::remove_tree(&backing) {
             // An earlier attempt was interrupted.
@@ -129,8 +128,8 @@ impl Copies<'_> {
         registry.put_bucket(&BucketConf { id: id.to_string(), site: old.site, role: old.role, ..conf })?;
         drop(registry);
         // The notes are about the files of the archive.
-        self.node.ledger.clear_local(&bucket_key(id, b'r', &[]))?;
-        self.node.ledger.write_local(&self.rows_after_leaving(id))?;
+        self.ledger.clear_local(&bucket_key(id, b'r', &[]))?;
+        self.ledger.write_local(&self.rows_after_leaving(id))?;
         if !old.adopted
             && let Err(error) = std::fs::remove_file(&old.originpath)
         {

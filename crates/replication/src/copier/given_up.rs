@@ -1,24 +1,24 @@
 //! The saves that a recovery has given up while another machine took their bucket over. Only a home can record them, so they become
 //! versions when this machine is the home again. The present files stay as they are.
 
-use super::Copies;
-use super::rollback::{is_key_file, named};
-use crate::error::{Error, Result};
-use crate::name::BucketName;
-use crate::node::snapshots::Snapshots;
-use crate::node::versions::Versions;
-use crate::root::rows;
+use super::Copier;
+use super::rollback::named;
+use crate::downloads::holdings::is_key_file;
 use std::collections::BTreeMap;
+use wizefs_api::error::{Error, Result};
+use wizefs_api::name::BucketName;
+use wizefs_datadir::root::rows;
 use wizefs_ledger::{Bucket, Cause, FileOp, TreePath};
+use wizefs_storage::snapshots::Snapshots;
 
-impl Copies<'_> {
+impl Copier {
     /// Record each of them that is still kept, and then what its path has now. Returns whether there was any.
     pub(super) fn restate_given_up(&self, name: &BucketName, bucket: &Bucket) -> Result<bool> {
-        let (ledger, versions) = (&self.node.ledger, Versions::of(self.node));
+        let ledger = &self.ledger;
         let mut saves: BTreeMap<TreePath, Vec<(Cause, FileOp)>> = BTreeMap::new();
-        for (_, cause, put) in versions.given_up_saves(&bucket.id)? {
+        for (_, cause, put) in self.versions.given_up_saves(&bucket.id)? {
             let Some((size, Some(blake3))) = put.content.file() else { continue };
-            if versions.is_kept(&bucket.id, size, &blake3)? && !is_key_file(bucket, &put.path) {
+            if self.repositories.is_kept(&bucket.id, size, &blake3)? && !is_key_file(bucket, &put.path) {
                 let cause = if cause == Cause::Foreign { cause } else { Cause::Recovered };
                 saves.entry(put.path.clone()).or_default().push((cause, FileOp::Put(put)));
             }
@@ -32,7 +32,7 @@ impl Copies<'_> {
         }
         let has_changes = !changes.is_empty();
         if has_changes {
-            let position = Snapshots::of(self.node, &bucket.id).position(ledger.size())?;
+            let position = Snapshots::of(&self.ledger, &bucket.id).position(ledger.size())?;
             self.restate(name, bucket, changes)?;
             position.snapshot().map_or(Ok(()), |snapshot| self.repeat(bucket, snapshot))?;
         }
@@ -42,8 +42,8 @@ impl Copies<'_> {
 
     /// Name the entries that are about to get their former permissions back.
     pub(super) fn report_given_up_rights(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
-        let (ledger, prefix) = (&self.node.ledger, rows::given_up_rights(&bucket.id));
-        let found = crate::offsite::notes::scan(ledger, &prefix)?;
+        let (ledger, prefix) = (&self.ledger, rows::given_up_rights(&bucket.id));
+        let found = wizefs_stores::notes::scan(ledger, &prefix)?;
         let shown = |(key, _): &(Vec<u8>, Vec<u8>)| {
             format!("{name}/{}", String::from_utf8_lossy(key.strip_prefix(&prefix[..]).unwrap_or(key)))
         };
@@ -54,13 +54,13 @@ impl Copies<'_> {
 
         let warning =
             format!("the recovery has undone moves, or changes of owners or permissions: {}", named(bucket, &paths));
-        self.report_recovery(name, &warning)?;
+        self.buckets.report_recovery(name, &warning)?;
         Ok(ledger.clear_local(&prefix)?)
     }
 
     /// The change that undoes a put at a path. `None` if the put would displace a folder, or a file above it.
     fn undo_of_put(&self, bucket: &Bucket, path: &TreePath) -> Result<Option<(Cause, FileOp)>> {
-        let entry_at = |path: &TreePath| self.node.ledger.entry(&bucket.id, path).map_err(Error::from);
+        let entry_at = |path: &TreePath| self.ledger.entry(&bucket.id, path).map_err(Error::from);
         if let Some(entry) = entry_at(path)? {
             return Ok(entry.leaf().map(|leaf| self.change_to(path, &entry, leaf.mode)));
         }

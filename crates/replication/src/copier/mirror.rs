@@ -15,21 +15,23 @@ mod moves;
 mod replay;
 mod tree;
 
-use super::Copies;
-use super::download::Room;
-use super::sink::{self, ToDo};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::exclusions::Exclusions;
-use crate::node::versions::Versions;
-use crate::node::{Node, Replaced};
-use crate::warning::{self, Warning};
+use super::Copier;
+use crate::downloads::Room;
+use crate::local_copies::Problems;
 use index::Index;
 use moves::NewMoves;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::warning::{self, Warning};
 use wizefs_fs::{AnyBucket, Applied, Attributes, BucketPath, LoopbackBucket, Metadata, Replacing, Restoring, Source};
 use wizefs_ledger::{Bucket, BucketId, Entry, Ledger, TreePath};
+use wizefs_storage::buckets::follower::{self, ToDo};
+use wizefs_storage::buckets::replaced::Replaced;
+use wizefs_storage::content_source::ContentSource;
+use wizefs_storage::exclusions::Exclusions;
 
 /// Number of paths that are updated before their data is synced.
 const PATHS: usize = 512;
@@ -38,12 +40,9 @@ const SPARE: &str = "spare";
 /// The folder for large files that have not arrived completely.
 const ARRIVING: &str = "arriving";
 
-/// Why paths could not be brought up to date.
-pub(super) type Problems = BTreeMap<TreePath, Error>;
-
 /// A copy, open for changes.
 struct Mirror<'a> {
-    copies: &'a Copies<'a>,
+    copier: &'a Copier,
     ledger: &'a Ledger,
     bucket: &'a Bucket,
     fs: &'a AnyBucket,
@@ -62,7 +61,7 @@ struct Mirror<'a> {
 
 /// One pass over a copy.
 pub(super) struct Pass<'a> {
-    copies: &'a Copies<'a>,
+    copier: &'a Copier,
     name: &'a BucketName,
     bucket: &'a Bucket,
     folder: PathBuf,
@@ -71,10 +70,10 @@ pub(super) struct Pass<'a> {
 }
 
 impl<'a> Pass<'a> {
-    pub(super) fn new(copies: &'a Copies<'a>, name: &'a BucketName, bucket: &'a Bucket) -> Result<Pass<'a>> {
-        let folder = copies.node.registry.lock().state_dir(name);
-        let (replaced, is_adopted) = (Replaced::new(copies.node, name)?, copies.node.conf(name)?.adopted);
-        Ok(Pass { copies, name, bucket, folder, replaced, is_adopted })
+    pub(super) fn new(copier: &'a Copier, name: &'a BucketName, bucket: &'a Bucket) -> Result<Pass<'a>> {
+        let folder = copier.catalog.registry.lock().state_dir(name);
+        let (replaced, is_adopted) = (Replaced::new(&copier.buckets, name)?, copier.catalog.conf(name)?.adopted);
+        Ok(Pass { copier, name, bucket, folder, replaced, is_adopted })
     }
 
     /// Try each marked path once. Returns whether none is left.
@@ -82,7 +81,7 @@ impl<'a> Pass<'a> {
         let is_done = self.run_for(&|_| true);
 
         if self.replaced.folder().is_some() {
-            self.copies.report_aside(
+            self.copier.report_aside(
                 self.name,
                 &self.replaced,
                 &format!("files that were changed in this copy of {}", self.name),
@@ -98,12 +97,13 @@ impl<'a> Pass<'a> {
 
     /// As [`Pass::run`], for some of the paths.
     pub(super) fn run_for(&self, is_wanted: &dyn Fn(&TreePath) -> bool) -> Result<bool> {
-        let (node, id) = (self.copies.node, &self.bucket.id);
+        let id = &self.bucket.id;
         self.with(|mirror| mirror.replay())?;
         let (mut problems, mut moves) = (Problems::new(), NewMoves::default());
-        while !node.is_stopping() {
-            let paths =
-                sink::all_to_do(&node.ledger, id, PATHS, |path| !problems.contains_key(path) && is_wanted(path));
+        while !self.copier.runner.is_stopping() {
+            let paths = follower::all_to_do(&self.copier.ledger, id, PATHS, |path| {
+                !problems.contains_key(path) && is_wanted(path)
+            });
             let paths = paths?;
             if paths.is_empty() {
                 // An editor removes the old file of a document. If the new one never arrives, that is all that is left.
@@ -112,35 +112,35 @@ impl<'a> Pass<'a> {
                 }
                 remove_all_but(&self.folder.join(ARRIVING), &problems.keys().map(part_name).collect())?;
                 let is_done = problems.is_empty();
-                self.copies.note_problems(self.name, id, problems);
+                self.copier.local_copies.note_problems(self.name, id, problems);
                 return Ok(is_done);
             }
             let failed = self.with(|mirror| mirror.update(&paths, &mut moves))?;
             let repaired = paths.into_iter().filter(|(path, what)| *what == ToDo::Read && !failed.contains_key(path));
-            node.repaired(self.name, &repaired.map(|(path, _)| path).collect::<Vec<_>>());
+            self.copier.buckets.repaired(self.name, &repaired.map(|(path, _)| path).collect::<Vec<_>>());
             problems.extend(failed);
         }
         Ok(false)
     }
 
     fn is_home_there(&self) -> bool {
-        let is_own = self.bucket.record.owner == *self.copies.node.wallet.public();
-        !is_own && self.copies.expect_answer_of_home(self.bucket).is_ok()
+        let is_own = self.bucket.record.owner == *self.copier.ledger.own().public();
+        !is_own && self.copier.downloads.expect_answer_of_home(self.bucket).is_ok()
     }
 
     /// The bucket is held only for one step, so that it can be mounted or closed in between.
     fn with<T>(&self, step: impl FnOnce(&Mirror<'_>) -> Result<T>) -> Result<T> {
-        let Pass { copies, name, bucket, folder, replaced, is_adopted } = self;
-        let open = copies.node.stored_bucket(name)?;
+        let Pass { copier, name, bucket, folder, replaced, is_adopted } = self;
+        let open = copier.buckets.stored_bucket(name)?;
         let used = open.fs()?;
         let fs = used.stored();
         let AnyBucket::Loopback(copy) = &fs else {
             return Err(Error::new(Kind::Unsupported, format!("the copy of {name} is not a folder")));
         };
-        let ledger = &*copies.node.ledger;
+        let ledger = &*copier.ledger;
         let (index, has_strangers) = (Index::new(ledger, bucket.id), ledger.has_strangers());
         step(&Mirror {
-            copies,
+            copier,
             ledger,
             bucket,
             fs: &fs,
@@ -150,7 +150,7 @@ impl<'a> Pass<'a> {
             folder,
             replaced,
             is_adopted: *is_adopted,
-            exclusions: &Exclusions::of(copies.node, &bucket.id)?,
+            exclusions: &Exclusions::of(&copier.buckets, &bucket.id)?,
             has_strangers,
         })
     }
@@ -162,7 +162,7 @@ impl Mirror<'_> {
     }
 
     fn room(&self) -> Room<'_> {
-        Room::new(self.copies, self.bucket, self.folder)
+        Room::new(&self.copier.ledger, self.bucket, self.folder)
     }
 
     fn write(&self, path: &BucketPath, source: Source<'_>, metadata: &Metadata) -> Result<Applied> {
@@ -171,8 +171,8 @@ impl Mirror<'_> {
 
     /// Write an entry that gets its metadata at the end of its batch.
     fn write_bare(&self, path: &BucketPath, source: Source<'_>, mode: u32) -> Result<()> {
-        let (uid, gid) = super::distrust::own_user();
-        let mtime_ns = crate::api::now_us() as i64 * 1000;
+        let (uid, gid) = wizefs_storage::buckets::rights::distrust::own_user();
+        let mtime_ns = api::now_us() as i64 * 1000;
         // If no machine sends metadata, a new version keeps the ACL of the old one. A free path has none.
         let old = self
             .files
@@ -186,7 +186,7 @@ impl Mirror<'_> {
     fn commit(&self, rows: &[wizefs_ledger::Row]) -> Result<()> {
         let through = self.fs.sync()?.through;
         self.fs.persist()?;
-        Versions::of(self.copies.node).persist(&self.bucket.id);
+        self.copier.repositories.persist(&self.bucket.id);
         self.ledger.write_local(rows)?;
         self.fs.retire(through);
         Ok(())
@@ -200,18 +200,18 @@ impl Mirror<'_> {
 
     /// The names in the spare folder of the contents that marked paths need.
     fn needed(&self) -> Result<BTreeSet<String>> {
-        let mut paths = sink::all_to_do(self.ledger, &self.bucket.id, usize::MAX, |_| true)?;
+        let mut paths = follower::all_to_do(self.ledger, &self.bucket.id, usize::MAX, |_| true)?;
         let (mut needed, mut moves) = (BTreeSet::new(), NewMoves::default());
         loop {
             while let Some((path, what)) = paths.pop() {
                 let content = self.entry(&path)?.and_then(|entry| entry.leaf()?.content.file()?.1);
-                needed.extend(content.map(|blake3| crate::api::hex(&blake3)));
+                needed.extend(content.map(|blake3| api::hex(&blake3)));
                 if content.is_none() && (what != ToDo::Look || self.found(&path)?.is_none()) {
                     paths.extend(self.recorded_in(&path)?.into_iter().map(|below| (below, ToDo::Deep)));
                 }
             }
             // A move may have hidden a path from this search.
-            if !moves.update(self.copies, &self.bucket.id)? {
+            if !moves.update(self.copier, &self.bucket.id)? {
                 return Ok(needed);
             }
             paths.extend(std::mem::take(&mut moves.ends).into_iter().map(|end| (end, ToDo::Deep)));
@@ -220,13 +220,13 @@ impl Mirror<'_> {
 }
 
 /// Keep the spare contents of a copy that becomes the home without all its files. Returns what the user must know.
-pub(super) fn save_spare(node: &Node, name: &BucketName) -> Result<Option<Warning>> {
-    let spare = node.registry.lock().state_dir(name).join(SPARE);
+pub(super) fn save_spare(copier: &Copier, name: &BucketName) -> Result<Option<Warning>> {
+    let spare = copier.catalog.registry.lock().state_dir(name).join(SPARE);
     if !spare.read_dir().is_ok_and(|mut files| files.next().is_some()) {
         return Ok(None);
     }
 
-    let replaced = Replaced::new(node, name)?;
+    let replaced = Replaced::new(&copier.buckets, name)?;
     replaced.take(&spare)?;
     Ok(replaced.folder().map(|folder| warning::earlier_contents_saved(name, &folder)))
 }
@@ -261,8 +261,4 @@ fn remove_all_but(folder: &Path, names: &BTreeSet<String>) -> Result<()> {
         }
         _ => Ok(()),
     }
-}
-
-pub(super) fn bucket_path(path: &TreePath) -> Result<BucketPath> {
-    crate::name::bucket_path(path.as_bytes())
 }

@@ -1,36 +1,23 @@
 //! Finds what only a returning machine has, by comparing three trees: its disk, the last one that it shared with the others, and the
 //! newest. That work is set aside on this machine. What the others have changed, moved or erased meanwhile is not.
 
-use super::Copies;
-use super::rollback::is_key_file;
-use crate::error::{Error, Result, listed};
-use crate::name::BucketName;
-use crate::node::cluster::Cluster;
-use crate::node::exclusions::Exclusions;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::files::replaced::Replaced;
-use crate::node::health::incidents;
-use crate::node::versions::{Holds, Versions};
-use crate::notary::Notary;
-use crate::peer::copying::Item;
-use crate::problem::{Code, Problem};
-use crate::root::rows::Base;
-use crate::terminal::count;
+use super::Copier;
+use crate::downloads::holdings::is_key_file;
+use crate::roles::edits::{Difference, has_hash, hash_of};
 use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::problem::{Code, Problem};
+use wizefs_api::quantity::count;
+use wizefs_datadir::root::rows::Base;
+use wizefs_fs::AnyBucket;
 use wizefs_fs::sealed::KEY_FILE;
-use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
-use wizefs_ledger::{
-    Body, Bucket, BucketId, BucketKind, Cause, Content, Entry, FileOp, Past, Transaction, TreePath, TxId,
-};
-
-/// A file or link on the disk that the newest tree does not have at its path.
-struct Difference {
-    found: Found,
-    path: TreePath,
-    /// Of its content or target.
-    blake3: [u8; 32],
-}
+use wizefs_ledger::{Body, Bucket, BucketKind, Cause, FileOp, Past, Transaction, TreePath, TxId};
+use wizefs_peer::copying::Item;
+use wizefs_storage::buckets::replaced::Replaced;
+use wizefs_storage::catalog::incidents;
+use wizefs_storage::chain::notary::Notary;
 
 /// What the log says about some contents.
 #[derive(Default)]
@@ -41,36 +28,7 @@ struct Trail {
     lost_at: Option<u64>,
 }
 
-fn hash_of(content: &Content) -> Option<[u8; 32]> {
-    match content {
-        Content::File { hashes, .. } => hashes.map(|hashes| hashes.blake3),
-        Content::Symlink { target } => Some(blake3::hash(target).into()),
-    }
-}
-
-fn has_hash(entry: &Entry, blake3: [u8; 32]) -> bool {
-    entry.leaf().and_then(|leaf| hash_of(&leaf.content)) == Some(blake3)
-}
-
-/// The hash of a file or link. A file is read only if the bucket's table does not have it.
-fn hash_on_disk(fs: &AnyBucket, found: &Found) -> Result<[u8; 32]> {
-    if let Some(target) = &found.target {
-        return Ok(blake3::hash(target).into());
-    }
-    if let AnyBucket::Loopback(files) = fs
-        && let Some(known) = files.known_content(&found.path)?
-    {
-        return Ok(known.blake3);
-    }
-    Ok(fs.check_content(&found.path, &[0; 32])?.hashes.blake3)
-}
-
-impl Copies<'_> {
-    pub(super) fn base(&self, id: &BucketId) -> Result<Option<Base>> {
-        let row = self.node.ledger.local(&Base::key(id))?;
-        Ok(row.and_then(|row| borsh::from_slice(&row).ok()))
-    }
-
+impl Copier {
     /// Move the work that only this machine has to `ROOT/replaced`. Returns all paths that differ from the newest tree.
     pub(super) fn set_own_work_aside(
         &self,
@@ -79,7 +37,7 @@ impl Copies<'_> {
         fs: &AnyBucket,
     ) -> Result<Vec<TreePath>> {
         self.report_given_up_rights(name, bucket)?;
-        let differences = self.differences_on_disk(name, bucket, fs)?;
+        let differences = self.roles.differences_on_disk(name, bucket, fs)?;
         let mut own = if differences.is_empty() { Vec::new() } else { self.own_work(bucket, &differences)? };
         if !matches!(fs, AnyBucket::Loopback(_)) {
             // The archive is removed, so the copy cannot reuse the members that the others have moved.
@@ -89,7 +47,7 @@ impl Copies<'_> {
         }
 
         if !own.is_empty() {
-            let replaced = Replaced::new(self.node, name)?;
+            let replaced = Replaced::new(&self.buckets, name)?;
             // This comes first, because a retry would not find the files that are moved already.
             self.report_aside(
                 name,
@@ -99,7 +57,7 @@ impl Copies<'_> {
             fs.persist()?;
             if bucket.record.closed && bucket.record.kind == BucketKind::Sealed {
                 // No other key file is left to read them with.
-                replaced.save(fs, &crate::name::bucket_path(KEY_FILE.as_bytes())?)?;
+                replaced.save(fs, &wizefs_api::name::bucket_path(KEY_FILE.as_bytes())?)?;
             }
             let needed = self.still_needed(bucket, &own)?;
             let (staying, leaving): (Vec<&Difference>, Vec<&Difference>) =
@@ -113,26 +71,26 @@ impl Copies<'_> {
         }
 
         // The changes that came too late are dealt with, so the next `sync` need not report them.
-        Notary::take_refusal(&self.node.ledger, Some(name.as_str()))?;
+        Notary::take_refusal(&self.ledger, Some(name.as_str()))?;
         Ok(differences.into_iter().map(|difference| difference.path).collect())
     }
 
     /// Remove the erased files that a backup has brought back to a bucket without copies.
     pub(super) fn remove_erased_files(&self, name: &BucketName, bucket: &Bucket) -> Result<()> {
-        let tombstones = Versions::of(self.node).tombstones(&bucket.id)?;
-        if tombstones.puts.is_empty() || Holds::of(self.node).get(&bucket.id)?.is_some() {
+        let tombstones = self.repositories.tombstones(&bucket.id)?;
+        if tombstones.puts.is_empty() || self.holds.get(&bucket.id)?.is_some() {
             return Ok(());
         }
-        let fs = self.node.stored_bucket(name)?.fs()?.stored();
+        let fs = self.buckets.stored_bucket(name)?.fs()?.stored();
         let AnyBucket::Loopback(files) = &fs else { return Ok(()) };
 
-        let differences = self.differences_on_disk(name, bucket, &fs)?;
+        let differences = self.roles.differences_on_disk(name, bucket, &fs)?;
         let mut hashes: HashSet<[u8; 32]> = differences.iter().map(|difference| difference.blake3).collect();
-        for item in self.present_items(&bucket.id)? {
+        for item in self.holders.present_items(&bucket.id)? {
             hashes.remove(&item.blake3);
         }
 
-        let trail = self.trail(bucket, &self.past_of(&bucket.id)?, &hashes)?;
+        let trail = self.trail(bucket, &self.readers.past_of(&bucket.id)?, &hashes)?;
         for Difference { found, blake3, .. } in differences {
             if trail.puts.get(&blake3).is_some_and(|(put, _)| tombstones.puts.contains(put)) {
                 files.remove(&found.path)?;
@@ -144,14 +102,14 @@ impl Copies<'_> {
     /// Those contents of `own` that the newest tree has under another name, and that no other machine can send.
     fn still_needed(&self, bucket: &Bucket, own: &[&Difference]) -> Result<HashSet<[u8; 32]>> {
         let hashes: HashSet<[u8; 32]> = own.iter().map(|difference| difference.blake3).collect();
-        let mut present = self.present_items(&bucket.id)?;
+        let mut present = self.holders.present_items(&bucket.id)?;
         present.retain(|item| hashes.contains(&item.blake3) && !bucket.record.closed);
 
         if present.is_empty() {
             return Ok(HashSet::new());
         }
 
-        let answers = self.elsewhere(bucket, &Cluster::of(self.node).reachable_others(), &present)?;
+        let answers = self.downloads.elsewhere(bucket, &self.agreement.reachable_others(), &present)?;
         Ok(present.iter().zip(answers).filter(|(_, answer)| !answer.is_kept).map(|(item, _)| item.blake3).collect())
     }
 
@@ -165,81 +123,30 @@ impl Copies<'_> {
             message,
             "put what you need into a bucket, and delete that folder",
         );
-        incidents::note(self.node, &problem, self.node.runner.now_us())
-    }
-
-    /// The files in a copy that differ from the chain although it has updated them.
-    pub(in crate::node) fn edits_in_copy(&self, name: &BucketName, bucket: &Bucket) -> Result<Vec<BucketPath>> {
-        let fs = self.node.stored_bucket(name)?.fs()?.stored();
-        let mut edits: Vec<BucketPath> = Vec::new();
-        for Difference { found, .. } in self.differences_on_disk(name, bucket, &fs)? {
-            if !self.is_awaited(&bucket.id, &found.path)? {
-                edits.push(found.path);
-            }
-        }
-        Ok(edits)
-    }
-
-    fn differences_on_disk(&self, name: &BucketName, bucket: &Bucket, fs: &AnyBucket) -> Result<Vec<Difference>> {
-        // The copy in an adopted folder replaces nothing that it cannot read. In the root, an error may pass, and is retried.
-        let may_skip = self.node.conf(name)?.adopted && matches!(fs, AnyBucket::Loopback(_));
-        let mut skipped: Vec<String> = Vec::new();
-        let mut skip = |path: &BucketPath, error: crate::error::Error| {
-            let message = format!("cannot read {name}/{path}: {error}");
-            skipped.push(message.clone());
-            if may_skip { Ok(()) } else { Err(crate::error::Error { message, ..error }) }
-        };
-
-        let mut differences: Vec<Difference> = Vec::new();
-        let mut left: Vec<Found> = fs.list(&BucketPath::default())?;
-        let exclusions = Exclusions::of(self.node, &bucket.id)?;
-        while let Some(found) = left.pop() {
-            if exclusions.covers(found.path.as_bytes(), found.kind == FoundKind::Directory) {
-                continue;
-            }
-            if found.kind == FoundKind::Directory {
-                match fs.list(&found.path) {
-                    Ok(below) => left.extend(below),
-                    Err(error) => skip(&found.path, Error::from(error))?,
-                }
-            } else if found.kind == FoundKind::File || found.target.is_some() {
-                let path = tree_path(&found.path)?;
-                let newest = self.node.ledger.entry(&bucket.id, &path)?.filter(|_| !bucket.record.closed);
-                match hash_on_disk(fs, &found) {
-                    Ok(blake3) if newest.is_some_and(|entry| has_hash(&entry, blake3)) => {}
-                    Ok(blake3) => differences.push(Difference { found, path, blake3 }),
-                    Err(error) => skip(&found.path, error)?,
-                }
-            }
-        }
-
-        if !skipped.is_empty() {
-            tracing::warn!("left as it is: {}", listed(&skipped));
-        }
-        Ok(differences)
+        incidents::note(&self.catalog, &problem, self.runner.now_us())
     }
 
     /// Those that differ from the common tree too, and those that no other machine has received.
     fn own_work<'d>(&self, bucket: &Bucket, differences: &'d [Difference]) -> Result<Vec<&'d Difference>> {
-        let past = self.past_of(&bucket.id)?;
+        let past = self.readers.past_of(&bucket.id)?;
         let hashes: HashSet<[u8; 32]> = differences.iter().map(|difference| difference.blake3).collect();
         let trail = self.trail(bucket, &past, &hashes)?;
         // The files of a copy or of an old root may be from any earlier time, and came from another machine or went to one.
-        let common = match self.base(&bucket.id)? {
+        let common = match self.catalog.base(&bucket.id)? {
             Some(Base::Home(size)) => Some(size.min(past.end())),
             Some(_) => None,
             None => trail.lost_at,
         };
-        let copied = if common.is_some() { self.known_copied(&bucket.id)? } else { u64::MAX };
+        let copied = if common.is_some() { self.holders.known_copied(&bucket.id)? } else { u64::MAX };
         let given_up = self.given_up(&past, &hashes)?;
-        let present = if bucket.record.closed { Vec::new() } else { self.present_items(&bucket.id)? };
+        let present = if bucket.record.closed { Vec::new() } else { self.holders.present_items(&bucket.id)? };
         let moved: HashSet<[u8; 32]> = present.into_iter().map(|item| item.blake3).collect();
 
         let mut own: Vec<&Difference> = Vec::new();
         let mut doubtful: Vec<(&Difference, Item)> = Vec::new();
         for difference @ Difference { found, path, blake3 } in differences {
             let is_common = match common {
-                Some(end) => past.entry(&self.node.ledger, end, path)?.is_some_and(|entry| has_hash(&entry, *blake3)),
+                Some(end) => past.entry(&self.ledger, end, path)?.is_some_and(|entry| has_hash(&entry, *blake3)),
                 None => true,
             };
             let Some((put, index)) = trail.puts.get(blake3).copied().filter(|_| is_common) else {
@@ -255,7 +162,7 @@ impl Copies<'_> {
 
         if !doubtful.is_empty() {
             let (doubtful, items): (Vec<&Difference>, Vec<Item>) = doubtful.into_iter().unzip();
-            let answers = self.elsewhere(bucket, &Cluster::of(self.node).reachable_others(), &items)?;
+            let answers = self.downloads.elsewhere(bucket, &self.agreement.reachable_others(), &items)?;
             own.extend(
                 doubtful
                     .into_iter()
@@ -268,19 +175,19 @@ impl Copies<'_> {
     }
 
     fn trail(&self, bucket: &Bucket, past: &Past, hashes: &HashSet<[u8; 32]>) -> Result<Trail> {
-        let ledger = &self.node.ledger;
+        let ledger = &self.ledger;
         let mut trail = Trail::default();
         let mut is_home = false;
         let mut take = |index: u64, txid: TxId, transaction: &Transaction| -> Result<(), wizefs_ledger::LedgerError> {
             match (transaction.body(), transaction.author()) {
                 (Some(Body::CreateBucket { .. }), Some(author)) => {
-                    is_home = ledger.first_key(author)? == *self.node.wallet.public()
+                    is_home = ledger.first_key(author)? == *self.ledger.own().public()
                 }
                 (Some(Body::Hand { owner, .. }), _) => {
                     if is_home {
                         trail.lost_at = Some(index);
                     }
-                    is_home = owner == self.node.wallet.public();
+                    is_home = owner == self.ledger.own().public();
                 }
                 (Some(Body::File(file)), _) => {
                     if let FileOp::Put(put) | FileOp::Accept(put) = &file.op
@@ -296,7 +203,7 @@ impl Copies<'_> {
         };
 
         let mut taken = Ok(());
-        self.visit_final(&bucket.id, None, &mut |logged| {
+        self.readers.visit_final(&bucket.id, None, &mut |logged| {
             if let (Some(index), Some(transaction)) =
                 (logged.index.filter(|index| *index < past.end()), &logged.transaction)
             {
@@ -310,7 +217,7 @@ impl Copies<'_> {
     /// Those of these contents that no user has replaced. A takeover may have given them up because nobody had them any more.
     fn given_up(&self, past: &Past, hashes: &HashSet<[u8; 32]>) -> Result<HashSet<[u8; 32]>> {
         let mut ends: HashMap<[u8; 32], u64> = HashMap::new();
-        let scanned = past.replaced(&self.node.ledger, 0, &mut |row| {
+        let scanned = past.replaced(&self.ledger, 0, &mut |row| {
             if hashes.contains(&row.blake3) {
                 ends.insert(row.blake3, row.index);
             }
@@ -320,7 +227,7 @@ impl Copies<'_> {
 
         let mut given_up: HashSet<[u8; 32]> = HashSet::new();
         for (blake3, index) in ends {
-            let end = self.node.ledger.transaction_at(index)?.and_then(|logged| logged.transaction);
+            let end = self.ledger.transaction_at(index)?.and_then(|logged| logged.transaction);
             if end.as_ref().and_then(Transaction::file).is_some_and(|file| {
                 !matches!(file.cause, Cause::Mount | Cause::Put) || matches!(file.op, FileOp::Accept(_))
             }) {

@@ -1,35 +1,29 @@
 //! Repairs damaged files with the recorded content, which the packs or other nodes of the chain have.
 
-use super::Copies;
-use super::download::{Download, unless_full};
-use super::mirror::bucket_path;
-use crate::api::Inexact;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
-use crate::node::chain::marks;
-use crate::node::cluster::Cluster;
-use crate::node::copies::sink::{self, Marks, ToDo};
-use crate::node::files::conditions::Conditional;
-use crate::node::snapshots::{Rights, RightsAt};
-use crate::node::versions::Versions;
-use crate::node::{OpenBucket, Replaced};
-use crate::peer::Wanted;
+use super::Copier;
+use crate::downloads::{Download, unless_full};
 use std::collections::HashMap;
 use std::io::Read;
 use std::time::Duration;
-use wizefs_fs::FsError;
+use wizefs_api::Inexact;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
 use wizefs_fs::error::FsResult;
-use wizefs_fs::{AnyBucket, Applied, Attributes, BucketPath, FoundKind, Replacing, Restoring, Source};
+use wizefs_fs::{AnyBucket, Applied, Attributes, BucketPath, FoundKind, FsError, Replacing, Restoring, Source};
 use wizefs_ledger::{BucketId, Content, Entry, Hashes, Leaf, TreePath};
+use wizefs_peer::Wanted;
+use wizefs_storage::buckets::follower::{self, ToDo};
+use wizefs_storage::buckets::open_bucket::OpenBucket;
+use wizefs_storage::buckets::replaced::Replaced;
+use wizefs_storage::buckets::rights::{Rights, RightsAt};
+use wizefs_storage::chain::marks;
+use wizefs_storage::content_source::CopyProgress;
+use wizefs_storage::files::conditions::Conditional;
+use wizefs_storage::ledger_paths::{bucket_path, tree_path};
 
 const EARLIER: &str = "an earlier version, because the last one was not captured";
-
 /// How long a repair of a copy waits without progress.
 const STUCK: Duration = Duration::from_secs(30);
-
-fn tree_path(path: &BucketPath) -> Result<TreePath> {
-    TreePath::new(path.as_bytes()).map_err(|e| Error::new(Kind::BadPath, e.to_string()))
-}
 
 /// The error of a node that is alone, and whose packs cannot give a content.
 fn nowhere(name: &BucketName, path: &BucketPath, why: &Error) -> Error {
@@ -47,37 +41,15 @@ fn repaired_attributes(present: &Leaf, good: &Leaf, is_outside_edit: bool) -> At
     Attributes { mode: good.mode & (present.mode | !0o066), uid: good.uid, gid: good.gid, mtime_ns }
 }
 
-impl Copies<'_> {
-    /// Whether this node has only a copy of the bucket.
-    pub(crate) fn is_copy(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&sink::seen_row(id))?.is_some())
-    }
-
-    /// Whether a copy has not been updated at a path since the last change there.
-    pub(crate) fn is_awaited(&self, id: &BucketId, path: &BucketPath) -> Result<bool> {
-        if !self.is_copy(id)? {
-            return Ok(false);
-        }
-        let path = tree_path(path)?;
-        // This is read first, because paths are marked before it grows.
-        let seen = self.marked_until(id)?;
-        let marks = Marks::of(&self.node.ledger, id);
-        if matches!(marks.get(&path)?, Some(ToDo::Look | ToDo::Deep)) || marks.above(&path)?.contains(&Some(ToDo::Deep))
-        {
-            return Ok(true);
-        }
-        let last = self.node.ledger.last_change(id, &path)?;
-        Ok(last.and_then(|last| last.index).is_some_and(|index| seen.is_none_or(|seen| index >= seen)))
-    }
-
+impl Copier {
     /// Fetch paths of a copy again, because a check found that they differ from the chain. Other buckets stay as they are.
-    pub(crate) fn fetch_again(&self, id: &BucketId, paths: &[Vec<u8>]) -> Result<()> {
-        if paths.is_empty() || !self.is_copy(id)? {
+    pub fn fetch_again(&self, id: &BucketId, paths: &[Vec<u8>]) -> Result<()> {
+        if paths.is_empty() || !self.catalog.is_copy(id)? {
             return Ok(());
         }
-        let rows: Vec<_> = paths.iter().map(|path| sink::to_do(id, path, ToDo::Read)).collect();
-        self.node.ledger.write_local(&rows)?;
-        self.wake_copying();
+        let rows: Vec<_> = paths.iter().map(|path| follower::to_do(id, path, ToDo::Read)).collect();
+        self.ledger.write_local(&rows)?;
+        self.local_copies.wake_copying();
         Ok(())
     }
 
@@ -85,11 +57,11 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// [`Kind::Unreachable`] if no node sends it.
-    pub(crate) fn wait_for_copy(&self, name: &BucketName, id: &BucketId) -> Result<()> {
-        if self.wait_for_copying(STUCK, &|| Ok(self.copied(id)?.is_some()))? {
+    pub fn wait_for_copy(&self, name: &BucketName, id: &BucketId) -> Result<()> {
+        if self.local_copies.wait_for_copying(STUCK, &|| Ok(self.local_copies.copied(id)?.is_some()))? {
             return Ok(());
         }
-        if self.node.is_stopping() {
+        if self.runner.is_stopping() {
             return Err(Error::new(Kind::Stopping, "the node is stopping"));
         }
         let text = format!("no reachable node has the recorded content of {name}");
@@ -97,11 +69,11 @@ impl Copies<'_> {
     }
 
     /// Begin to repair paths of a bucket of this node. What they have now is saved in `replaced` first.
-    pub(crate) fn repairs<'a>(&'a self, bucket: &'a OpenBucket, replaced: &'a Replaced) -> Result<Repairs<'a>> {
-        let past = self.past_of(&bucket.id)?;
-        let rights = RightsAt::new(self.node, &past, past.end())?;
+    pub fn repairs<'a>(&'a self, bucket: &'a OpenBucket, replaced: &'a Replaced) -> Result<Repairs<'a>> {
+        let past = self.readers.past_of(&bucket.id)?;
+        let rights = RightsAt::new(&self.buckets, &past, past.end())?;
         Ok(Repairs {
-            copies: self,
+            copier: self,
             bucket,
             replaced,
             rights,
@@ -113,8 +85,8 @@ impl Copies<'_> {
 }
 
 /// The repairs of one command.
-pub(crate) struct Repairs<'a> {
-    copies: &'a Copies<'a>,
+pub struct Repairs<'a> {
+    copier: &'a Copier,
     bucket: &'a OpenBucket,
     replaced: &'a Replaced,
     rights: RightsAt,
@@ -122,7 +94,7 @@ pub(crate) struct Repairs<'a> {
     written: HashMap<u64, BucketPath>,
     /// The folders that were made again.
     folders: Vec<(TreePath, Entry)>,
-    pub(crate) inexact: Vec<Inexact>,
+    pub inexact: Vec<Inexact>,
 }
 
 impl Repairs<'_> {
@@ -130,7 +102,7 @@ impl Repairs<'_> {
     ///
     /// # Errors
     /// [`Kind::Unsupported`] if a node that is alone does not keep the content; [`Kind::Unreachable`]; as [`Replaced::save`].
-    pub(crate) fn repair(&mut self, path: &BucketPath, mut good: Option<Entry>) -> Result<()> {
+    pub fn repair(&mut self, path: &BucketPath, mut good: Option<Entry>) -> Result<()> {
         let name = &self.bucket.name;
         let stored = self.bucket.stored_path(path)?;
         let used = self.bucket.fs()?;
@@ -139,8 +111,8 @@ impl Repairs<'_> {
         let files = Restoring::of(&fs).map_err(failed)?;
 
         let (entry, mut rights, is_alike) = self.prepare(&fs, &files, path)?;
-        let marks = marks::Marks::of(&self.copies.node.ledger, &self.bucket.id);
-        if good.is_none() && !is_alike && crate::node::past::is_unhashed(&entry) {
+        let marks = marks::Marks::of(&self.copier.ledger, &self.bucket.id);
+        if good.is_none() && !is_alike && wizefs_storage::history::is_unhashed(&entry) {
             // It was lost while it was being written.
             good = marks.last_hashed(&entry, &tree_path(&stored)?)?;
             self.inexact.extend(good.is_some().then(|| Inexact { path: path.into(), problem: EARLIER.into() }));
@@ -166,8 +138,8 @@ impl Repairs<'_> {
                 match self.other_name(&fs, &rights, (&stored, blake3)) {
                     Some(other) => save().and_then(|()| write(Source::Link(&other, *blake3)).map_err(failed))?,
                     None => {
-                        let versions = Versions::of(self.copies.node);
-                        let keep = || save().map(|()| versions.keep_before_repair(&self.bucket.id, &fs, &stored));
+                        let keep =
+                            || save().map(|()| self.copier.versions.keep_before_repair(&self.bucket.id, &fs, &stored));
                         self.write_content(path, Wanted { size: *size, blake3: *blake3 }, keep, write)?
                     }
                 }
@@ -186,7 +158,7 @@ impl Repairs<'_> {
     }
 
     /// Whether this is the folder with the first part of a long encrypted name. It comes back with its entry.
-    pub(crate) fn is_part_of_long_name(&self, path: &BucketPath) -> bool {
+    pub fn is_part_of_long_name(&self, path: &BucketPath) -> bool {
         // The repair of the path reports the error.
         let is_decrypted = self.bucket.stored_path(path).is_ok_and(|stored| stored != *path);
         is_decrypted
@@ -194,8 +166,7 @@ impl Repairs<'_> {
     }
 
     /// Give the folders that were made again their pipes, devices and times.
-    pub(crate) fn finish(&mut self) -> Result<()> {
-        let node = self.copies.node;
+    pub fn finish(&mut self) -> Result<()> {
         for (folder, entry) in std::mem::take(&mut self.folders) {
             let used = self.bucket.fs()?;
             let files = Restoring::of(&used.stored())?;
@@ -203,12 +174,12 @@ impl Repairs<'_> {
                 files.write(&bucket_path(path)?, source, &rights.metadata, Replacing::Nothing).map_err(Error::from)
             };
 
-            for (special, rights) in self.rights.specials_in(node, &folder, &entry)? {
+            for (special, rights) in self.rights.specials_in(&self.copier.buckets, &folder, &entry)? {
                 if let Some(path) = folder.join(&special.name) {
                     write(&path, Source::Special(&special), &rights)?;
                 }
             }
-            write(&folder, Source::Present, &self.rights.of(node, &folder, &entry, None)?)?;
+            write(&folder, Source::Present, &self.rights.of(&self.copier.buckets, &folder, &entry, None)?)?;
         }
 
         // The next repair finds the other names of a file by its new inode.
@@ -223,7 +194,7 @@ impl Repairs<'_> {
         let name = &self.bucket.name;
         let at = self.bucket.tree_path(path)?;
         let stored = self.bucket.stored_path(path)?;
-        let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at)? else {
+        let Some(entry) = self.copier.ledger.entry(&self.bucket.id, &at)? else {
             return Err(Error::new(
                 Kind::Unsupported,
                 format!("{name}/{path} is not a file: only files can be fetched"),
@@ -248,15 +219,15 @@ impl Repairs<'_> {
         let there = fs.inspect(&stored).map_err(failed)?.map(|found| found.kind);
         let is_alike = there == Some(if entry.is_directory() { FoundKind::Directory } else { FoundKind::File });
         let present = if is_alike { Some(files.metadata(&stored).map_err(failed)?) } else { None };
-        let mut rights = self.rights.of(self.copies.node, &at, &entry, present.as_ref())?;
+        let mut rights = self.rights.of(&self.copier.buckets, &at, &entry, present.as_ref())?;
         if present.is_none() && !rights.is_listed {
-            rights = self.rights.of_last_save(self.copies.node, &at, &entry)?.unwrap_or(rights);
+            rights = self.rights.of_last_save(&self.copier.buckets, &at, &entry)?.unwrap_or(rights);
         }
         Ok((entry, rights, is_alike))
     }
 
     /// Let `put` store a copy that the user has brought, and give it its rights. `put` gets a mask for its mode.
-    pub(crate) fn with_copy(
+    pub fn with_copy(
         &mut self,
         fs: &AnyBucket,
         path: &BucketPath,
@@ -293,9 +264,9 @@ impl Repairs<'_> {
             folder = folder.join(name).map_err(FsError::from)?;
             let at = tree_path(&folder)?;
             if fs.inspect(&folder)?.is_none()
-                && let Some(entry) = self.copies.node.ledger.entry(&self.bucket.id, &at)?
+                && let Some(entry) = self.copier.ledger.entry(&self.bucket.id, &at)?
             {
-                let rights = self.rights.of(self.copies.node, &at, &entry, None)?;
+                let rights = self.rights.of(&self.copier.buckets, &at, &entry, None)?;
                 let applied = files.write(&folder, Source::Folder, &rights.metadata, Replacing::Nothing);
                 self.note(&self.bucket.opened_path(&folder), &rights, applied?);
                 self.folders.push((at, entry));
@@ -330,7 +301,6 @@ impl Repairs<'_> {
         mut save: impl FnMut() -> Result<()>,
         write: impl Fn(Source<'_>) -> FsResult<Applied>,
     ) -> Result<Applied> {
-        let node = self.copies.node;
         let name = &self.bucket.name;
         let mut put = |content: &mut dyn Read| {
             // The old file is saved when all has arrived, so that it includes what a program has written in the meantime.
@@ -339,14 +309,15 @@ impl Repairs<'_> {
             content.refused.map_or(Ok(written), Err)
         };
 
-        let kept = Versions::of(node).open(&self.bucket.id, wanted.size, &wanted.blake3);
+        let kept = self.copier.repositories.open(&self.bucket.id, wanted.size, &wanted.blake3);
         match kept.and_then(|kept| kept.check().map(|()| kept).map_err(Error::from)) {
             Ok(kept) => put(&mut kept.reader())?.map_err(|error| Error::cannot("repair", name, path, error)),
-            Err(why) if !Cluster::of(node).has_others() => Err(nowhere(name, path, &why)),
+            Err(why) if !self.copier.members.has_others() => Err(nowhere(name, path, &why)),
             Err(_) => {
-                let (_, bucket) = self.copies.bucket_by_id(&self.bucket.id)?;
+                let (_, bucket) = self.copier.catalog.bucket_by_id(&self.bucket.id)?;
                 let at = self.bucket.tree_path(path)?;
-                let mut arriving = Download { copies: self.copies, bucket: &bucket, path: &at, wanted }.whole()?;
+                let mut arriving =
+                    Download { downloads: &self.copier.downloads, bucket: &bucket, path: &at, wanted }.whole()?;
                 put(&mut arriving)?.map_err(|error| unless_full(error, &arriving))
             }
         }

@@ -3,31 +3,27 @@
 //! The new home states the changes that lead back, and its copy then follows them like any others. So this needs no key of an
 //! encrypted bucket, can be repeated after a crash, and is over before a program can write. Later saves remain as versions.
 
-use super::{Copies, sink};
-use crate::api;
-use crate::error::{Result, listed};
-use crate::name::BucketName;
-use crate::node::exclusions::Exclusions;
-use crate::node::health::mass_changes;
-use crate::node::snapshots::{Record, Snapshot, Snapshots};
-use crate::node::versions::Versions;
-use crate::notary::Notary;
-use crate::warning::{self, Warning};
+use super::Copier;
+use crate::downloads::holdings::is_key_file;
 use std::collections::{BTreeMap, HashSet};
 use std::ops::ControlFlow;
-use wizefs_fs::sealed::KEY_FILE;
-use wizefs_ledger::{Bucket, BucketId, BucketKind, Cause, Entry, FileOp, Order, Past, Put, TreePath};
+use wizefs_api as api;
+use wizefs_api::error::{Result, listed};
+use wizefs_api::name::BucketName;
+use wizefs_api::warning::{self, Warning};
+use wizefs_ledger::{Bucket, BucketKind, Cause, Entry, FileOp, Order, Past, Put, TreePath};
+use wizefs_storage::buckets::follower;
+use wizefs_storage::buckets::rights::RightsAt;
+use wizefs_storage::chain::notary::Notary;
+use wizefs_storage::exclusions::Exclusions;
+use wizefs_storage::history::mass_changes;
+use wizefs_storage::snapshots::{Record, Snapshot, Snapshots};
 
 const CHANGES_AT_ONCE: usize = 4096;
 const SHORT_STEP_US: u64 = 300 * 1_000_000;
 
 /// The size and the BLAKE3 of a stored content.
 type Stored = (u64, [u8; 32]);
-
-/// An old key file would bring back an old passphrase.
-pub(super) fn is_key_file(bucket: &Bucket, path: &TreePath) -> bool {
-    bucket.record.kind == BucketKind::Sealed && path.as_bytes() == KEY_FILE.as_bytes()
-}
 
 /// Paths for a warning. That is saved in the root, so it only counts those of an encrypted bucket.
 pub(super) fn named(bucket: &Bucket, paths: &[String]) -> String {
@@ -50,7 +46,7 @@ struct Choice {
 }
 
 struct Rollback<'a> {
-    copies: &'a Copies<'a>,
+    copier: &'a Copier,
     bucket: &'a Bucket,
     snapshots: Snapshots<'a>,
     past: Past,
@@ -60,26 +56,27 @@ struct Rollback<'a> {
     lacking: Vec<TreePath>,
 }
 
-impl Copies<'_> {
+impl Copier {
     /// Return to the last snapshot that is complete here, if programs have changed anything since. Returns what the user must know.
     pub(super) fn roll_back(&self, name: &BucketName, bucket: &Bucket, has_files: bool) -> Result<Vec<Warning>> {
-        let snapshots = Snapshots::of(self.node, &bucket.id);
+        let snapshots = Snapshots::of(&self.ledger, &bucket.id);
         let Some(latest) = snapshots.latest()? else { return Ok(Vec::new()) };
         if !self.can_state(bucket, has_files) {
             return self
+                .buckets
                 .advise_rollback(name, &bucket.id, "only if the other machines are lost too")
                 .map(Vec::from_iter);
         }
-        self.node.seal()?;
+        self.chain.seal()?;
 
-        let past = self.past_of(&bucket.id)?;
-        let mut rollback = Rollback { copies: self, bucket, snapshots, past, has_files, lacking: Vec::new() };
+        let past = self.readers.past_of(&bucket.id)?;
+        let mut rollback = Rollback { copier: self, bucket, snapshots, past, has_files, lacking: Vec::new() };
         rollback.lacking = rollback.find_lacking()?;
         if rollback.lacking.is_empty() && snapshots.ends_with_handover()? {
             return Ok(Vec::new());
         }
 
-        let _protection = Versions::of(self.node).protect(&bucket.id);
+        let _protection = self.repositories.protect(&bucket.id);
         let mut warnings: Vec<Warning> = Vec::new();
         if let Some(Choice { snapshot, differences, .. }) = rollback.choose()? {
             if !differences.is_empty() {
@@ -92,30 +89,18 @@ impl Copies<'_> {
                 warnings.push(warning::not_in_snapshot(&paths));
             }
         } else if !snapshots.has_only_commands(latest.index..u64::MAX)? {
-            warnings.push(warning::no_recent_snapshot(name, &crate::clock::timestamp(latest.time_us)));
+            warnings.push(warning::no_recent_snapshot(name, &wizefs_api::clock::timestamp(latest.time_us)));
         }
         Ok(warnings)
     }
 
-    /// Where the node cannot return to a snapshot itself: the command that does, if that is needed.
-    pub(in crate::node) fn advise_rollback(
-        &self,
-        name: &BucketName,
-        id: &BucketId,
-        when: &str,
-    ) -> Result<Option<Warning>> {
-        let snapshots = Snapshots::of(self.node, id);
-        let Some(snapshot) = snapshots.last_resort()? else { return Ok(None) };
-        Ok(Some(warning::rollback_advised(name, &when, &snapshots.describe(name, &snapshot)?.short())))
-    }
-
     /// State changes of a bucket that is still a copy, and make them final.
     pub(super) fn restate(&self, name: &BucketName, bucket: &Bucket, changes: Vec<(Cause, FileOp)>) -> Result<()> {
-        mass_changes::exempting(self.node, name, || {
+        mass_changes::exempting(&self.history, name, || {
             for some in changes.chunks(CHANGES_AT_ONCE) {
                 let last = self.last_number(&bucket.id)?;
-                Notary::restate(&self.node.ledger, &bucket.id, last, some)?;
-                self.node.seal()?;
+                Notary::restate(&self.ledger, &bucket.id, last, some)?;
+                self.chain.seal()?;
             }
             Ok(())
         })
@@ -124,19 +109,19 @@ impl Copies<'_> {
     /// State that the present tree is that of a snapshot, with its manifest.
     pub(super) fn repeat(&self, bucket: &Bucket, snapshot: &Snapshot) -> Result<()> {
         let change = self.last_number(&bucket.id)?;
-        let origin = Some(Snapshots::of(self.node, &bucket.id).origin_of(snapshot));
+        let origin = Some(Snapshots::of(&self.ledger, &bucket.id).origin_of(snapshot));
         let (gaps, quiet, long) = Default::default();
         let record = Record { change, since: change, gaps, quiet, long, partial: 0, origin, ..snapshot.record.clone() };
 
-        record.state(&self.node.ledger, &bucket.id, api::now_us(), &[])?;
-        self.node.seal()
+        record.state(&self.ledger, &bucket.id, api::now_us(), &[])?;
+        self.chain.seal()
     }
 
     /// The change that makes a path what an entry says, with this mode.
     pub(super) fn change_to(&self, path: &TreePath, entry: &Entry, mode: u32) -> (Cause, FileOp) {
         let path = path.clone();
-        let mode = self.mode_to_give(entry, mode);
-        let (Some(leaf), Some(stated)) = (entry.leaf(), self.attributes_to_give(entry)) else {
+        let mode = self.buckets.mode_to_give(entry, mode);
+        let (Some(leaf), Some(stated)) = (entry.leaf(), self.buckets.attributes_to_give(entry)) else {
             return (Cause::Recovered, FileOp::Mkdir { path, mode });
         };
 
@@ -149,7 +134,7 @@ impl Copies<'_> {
 
 impl Rollback<'_> {
     fn is_kept(&self, (size, blake3): Stored) -> Result<bool> {
-        Ok(size == 0 || Versions::of(self.copies.node).is_kept(&self.bucket.id, size, &blake3)?)
+        Ok(size == 0 || self.copier.repositories.is_kept(&self.bucket.id, size, &blake3)?)
     }
 
     /// The time of the newest content that has arrived here. A copy may have been off for days.
@@ -169,9 +154,9 @@ impl Rollback<'_> {
     }
 
     fn find_lacking(&self) -> Result<Vec<TreePath>> {
-        let ledger = &self.copies.node.ledger;
+        let ledger = &self.copier.ledger;
         if self.has_files {
-            let marked = sink::all_to_do(ledger, &self.bucket.id, usize::MAX, |_| true)?;
+            let marked = follower::all_to_do(ledger, &self.bucket.id, usize::MAX, |_| true)?;
             return Ok(marked.into_iter().map(|(path, _)| path).filter(|path| !path.is_root()).collect());
         }
 
@@ -184,13 +169,13 @@ impl Rollback<'_> {
             ControlFlow::Continue(())
         });
         walked?;
-        let included = Exclusions::of(self.copies.node, &self.bucket.id)?.included(self.copies.node, lacking)?;
+        let included = Exclusions::of(&self.copier.buckets, &self.bucket.id)?.included(&self.copier.chain, lacking)?;
         Ok(included.into_iter().map(|(path, _)| path).collect())
     }
 
     /// The newest recent snapshot to which this machine can return. An earlier one undoes more, so it must have a file that this lacks.
     fn choose(&self) -> Result<Option<Choice>> {
-        if Versions::of(self.copies.node).mode(&self.bucket.id) == api::VersionsMode::Off {
+        if self.copier.repositories.mode(&self.bucket.id) == api::VersionsMode::Off {
             return Ok(None);
         }
         let arrival_us = self.newest_arrival_us()?;
@@ -228,7 +213,7 @@ impl Rollback<'_> {
         let content = if path.is_root() {
             snapshot.record.head().map(|head| (head.size, head.blake3))
         } else {
-            let entry = self.past.entry(&self.copies.node.ledger, snapshot.index, path)?;
+            let entry = self.past.entry(&self.copier.ledger, snapshot.index, path)?;
             entry.and_then(|entry| entry.hashed())
         };
         content.map(|content| self.is_kept(content)).transpose()
@@ -272,7 +257,7 @@ impl Rollback<'_> {
         }
 
         // Such a bucket keeps a content when its file is replaced.
-        let keeps_replaced = Versions::of(self.copies.node).mode(&self.bucket.id) == api::VersionsMode::On;
+        let keeps_replaced = self.copier.repositories.mode(&self.bucket.id) == api::VersionsMode::On;
         let at_risk = replaced.difference(&wanted).filter(|_| !keeps_replaced);
         for content in wanted.difference(&replaced).chain(at_risk) {
             if !self.is_kept(*content)? {
@@ -285,14 +270,14 @@ impl Rollback<'_> {
     /// Each folder comes before what is in it.
     fn differences(&self, snapshot: &Snapshot) -> Result<Vec<Difference>> {
         let mut differences = Vec::new();
-        let exclusions = Exclusions::of(self.copies.node, &self.bucket.id)?;
+        let exclusions = Exclusions::of(&self.copier.buckets, &self.bucket.id)?;
         let mut folders = vec![(TreePath::root(), [Some(self.bucket.id); 2])];
 
         while let Some((folder, ids)) = folders.pop() {
             let mut entries: BTreeMap<Vec<u8>, [Option<Entry>; 2]> = BTreeMap::new();
             for (side, end) in [snapshot.index, self.past.end()].into_iter().enumerate() {
                 let Some(id) = &ids[side] else { continue };
-                let children = self.past.children(&self.copies.node.ledger, end, id, b"", usize::MAX);
+                let children = self.past.children(&self.copier.ledger, end, id, b"", usize::MAX);
                 for (name, entry) in children? {
                     entries.entry(name).or_default()[side] = Some(entry);
                 }
@@ -301,7 +286,7 @@ impl Rollback<'_> {
             for (name, [then, now]) in entries {
                 let Some(path) = folder.join(&name).filter(|path| !is_key_file(self.bucket, path)) else { continue };
                 if let Some(entry) = then.as_ref().or(now.as_ref())
-                    && exclusions.covers_entry(self.copies.node, path.as_bytes(), entry)?
+                    && exclusions.covers_entry(&self.copier.chain, path.as_bytes(), entry)?
                 {
                     continue;
                 }
@@ -324,12 +309,12 @@ impl Rollback<'_> {
 
     fn run(&self, name: &BucketName, snapshot: &Snapshot, differences: &[Difference]) -> Result<Warning> {
         let paths: Vec<String> = differences.iter().map(|difference| format!("{name}/{}", difference.path)).collect();
-        let block = self.copies.node.height();
-        let time = crate::clock::timestamp(snapshot.time_us);
-        let described = self.snapshots.describe(name, snapshot)?;
+        let block = self.copier.chain.height();
+        let time = wizefs_api::clock::timestamp(snapshot.time_us);
+        let described = self.snapshots.describe(&self.copier.buckets, name, snapshot)?;
         let warning = warning::back_at_snapshot(name, &time, &described.short(), block, &named(self.bucket, &paths));
         self.undo(name, snapshot, differences, &warning.message)?;
-        self.copies.repeat(self.bucket, snapshot)?;
+        self.copier.repeat(self.bucket, snapshot)?;
         Ok(warning)
     }
 
@@ -346,22 +331,21 @@ impl Rollback<'_> {
             }
         }
 
-        let node = self.copies.node;
-        let rights = crate::node::snapshots::RightsAt::new(node, &self.past, snapshot.index + 1)?;
+        let rights = RightsAt::new(&self.copier.buckets, &self.past, snapshot.index + 1)?;
         for Difference { path, then, .. } in differences {
             if let Some(entry) = then {
                 let mode = match entry.mode() {
                     Some(mode) => mode,
-                    None => rights.of(node, path, entry, None)?.metadata.mode,
+                    None => rights.of(&self.copier.buckets, path, entry, None)?.metadata.mode,
                 };
-                changes.push(self.copies.change_to(path, entry, mode));
+                changes.push(self.copier.change_to(path, entry, mode));
             }
         }
 
         // After a crash, the next attempt would find no difference to name.
-        self.copies.report_recovery(name, warning)?;
+        self.copier.buckets.report_recovery(name, warning)?;
 
-        self.copies.restate(name, self.bucket, changes)?;
-        Versions::of(node).keep_undone(&self.bucket.id, snapshot.index..node.ledger.size())
+        self.copier.restate(name, self.bucket, changes)?;
+        self.copier.versions.keep_undone(&self.bucket.id, snapshot.index..self.copier.ledger.size())
     }
 }

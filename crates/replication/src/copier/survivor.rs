@@ -1,30 +1,26 @@
 //! A folder that has outlasted its root or its ledger. A rescue changes no file in it, because it may be newer than the backup.
 
-use super::Copies;
-use crate::api::{self, ForeignChange};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::buckets::conf::bucket_id;
-use crate::node::buckets::identity::Backing;
-use crate::node::past::{FOLDER_MODE, top_folder};
-use crate::node::snapshots::RightsAt;
-use crate::node::versions::Versions;
-use crate::node::{Foreign, our_mounts};
-use crate::notary::bucket_key;
-use crate::registry::BucketConf;
-use crate::text_file;
-use crate::warning;
+use super::Copier;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use wizefs_fs::{ChangeSink, LoopbackBucket, Restoring};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_api::{self as api, ForeignChange, warning};
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::root::rows::bucket_key;
+use wizefs_datadir::text_file;
+use wizefs_fs::Restoring;
 use wizefs_ledger::{BucketId, Entry, TreePath};
-
-/// The tag of the row that lets an interrupted rescue continue with the same decision. It has the time of the rescue.
-const SURVIVED: u8 = b'%';
+use wizefs_storage::buckets::identity::Backing;
+use wizefs_storage::buckets::notices::SURVIVED;
+use wizefs_storage::buckets::rights::{RightsAt, top_folder};
+use wizefs_storage::catalog::conf::bucket_id;
+use wizefs_storage::catalog::mountpoint::our_mounts;
+use wizefs_storage::files::foreign::Foreign;
 
 /// How the recorded files look in a folder.
 #[derive(Default)]
@@ -50,27 +46,27 @@ fn count_files(folder: &Path) -> u64 {
     std::fs::read_dir(folder).into_iter().flatten().flatten().map(count).sum()
 }
 
-impl Copies<'_> {
+impl Copier {
     /// Whether the path of an adopted folder still leads to its files, and not to an old backup or to something else. `identity` is
     /// the `backing.json` of the old root.
-    pub(crate) fn has_survived(&self, saved: &BucketConf, identity: &[u8]) -> Result<bool> {
-        let (name, bucket) = self.bucket_by_id(&bucket_id(saved)?)?;
-        if self.node.registry.lock().contains(&name) {
+    pub fn has_survived(&self, saved: &BucketConf, identity: &[u8]) -> Result<bool> {
+        let (name, bucket) = self.catalog.bucket_by_id(&bucket_id(saved)?)?;
+        if self.catalog.registry.lock().contains(&name) {
             return self.is_taken_back(&bucket.id);
         }
 
         let folder = &saved.originpath;
-        let root = self.node.root.path();
+        let root = self.root.path();
         if saved.kind()? != BucketKind::Loopback || folder.starts_with(root) || root.starts_with(folder) {
             return Ok(false);
         }
         // If the mount of a killed node stays, the next line finds it.
         drop(wizefs_fs::clear_stale_mount(folder));
-        if our_mounts()?.contains(folder) || !folder.is_dir() || bucket.record.owner != *self.node.wallet.public() {
+        if our_mounts()?.contains(folder) || !folder.is_dir() || bucket.record.owner != *self.ledger.own().public() {
             return Ok(false);
         }
 
-        if Backing::of(self.node, saved).has_identity(identity) {
+        if Backing::of(&self.buckets, saved).has_identity(identity) {
             // An empty one is filled.
             return Ok(std::fs::read_dir(folder)
                 .into_iter()
@@ -83,43 +79,34 @@ impl Copies<'_> {
     }
 
     fn is_taken_back(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&bucket_key(id, SURVIVED, &[]))?.is_some())
-    }
-
-    /// Whether a file of a surviving folder was saved after its record, and before the rescue. A failing disk changes no time.
-    pub(crate) fn is_later_save(&self, id: &BucketId, entry: &Entry, mtime_ns: i64) -> Result<bool> {
-        let row = self.node.ledger.local(&bucket_key(id, SURVIVED, &[]))?;
-        let Some(rescued_us) = row.and_then(|row| row.try_into().ok()).map(i64::from_be_bytes) else {
-            return Ok(false);
-        };
-        Ok(entry.leaf().is_some_and(|leaf| leaf.mtime_ns != mtime_ns) && mtime_ns / 1000 <= rescued_us)
+        Ok(self.ledger.local(&bucket_key(id, SURVIVED, &[]))?.is_some())
     }
 
     /// The number of files in which a folder differs from the ledger. It needs no key.
-    pub(crate) fn count_differences(&self, conf: &BucketConf) -> Result<u64> {
+    pub fn count_differences(&self, conf: &BucketConf) -> Result<u64> {
         let Likeness { recorded, present, equal, .. } = self.likeness(conf)?;
         Ok(recorded - equal + count_files(&conf.originpath).saturating_sub(present))
     }
 
     /// Move the files of a bucket with an own folder back from `former`, where that folder was set aside. Returns its settings
     /// if they were there.
-    pub(crate) fn move_survivor_back(&self, saved: &BucketConf, former: &Path) -> Result<Option<BucketConf>> {
-        let (name, bucket) = self.bucket_by_id(&bucket_id(saved)?)?;
-        if self.node.registry.lock().contains(&name) {
-            return self.is_taken_back(&bucket.id)?.then(|| self.node.conf(&name)).transpose();
+    pub fn move_survivor_back(&self, saved: &BucketConf, former: &Path) -> Result<Option<BucketConf>> {
+        let (name, bucket) = self.catalog.bucket_by_id(&bucket_id(saved)?)?;
+        if self.catalog.registry.lock().contains(&name) {
+            return self.is_taken_back(&bucket.id)?.then(|| self.catalog.conf(&name)).transpose();
         }
         // Without its settings, the folder stays where it is, and the bucket comes from the store.
         let conf = std::fs::read(former.join("wizefs.conf")).ok();
         let conf = conf.and_then(|bytes| text_file::json::<BucketConf>(&bytes).ok());
         let is_same = conf.is_some_and(|conf| conf.id == saved.id && !conf.adopted);
-        if !is_same || saved.kind()? != BucketKind::Loopback || bucket.record.owner != *self.node.wallet.public() {
+        if !is_same || saved.kind()? != BucketKind::Loopback || bucket.record.owner != *self.ledger.own().public() {
             return Ok(None);
         }
 
-        let own = self.node.registry.lock().own_backing(&name, BucketKind::Loopback);
+        let own = self.catalog.registry.lock().own_backing(&name, BucketKind::Loopback);
         let files = former.join(own.file_name().unwrap_or_default());
         if files.exists() {
-            self.node.registry.lock().make_state_dir(&name)?;
+            self.catalog.registry.lock().make_state_dir(&name)?;
             std::fs::rename(&files, &own)
                 .map_err(|e| Error::io(Kind::Root, format!("cannot move {} back", files.display()), &e))?;
         }
@@ -129,7 +116,7 @@ impl Copies<'_> {
     fn likeness(&self, saved: &BucketConf) -> Result<Likeness> {
         let mut likeness = Likeness::default();
         let id = bucket_id(saved)?;
-        let visited = self.node.ledger.entries(&id, &mut |path, entry| {
+        let visited = self.ledger.entries(&id, &mut |path, entry| {
             let Some((leaf, (_, blake3))) = entry.leaf().zip(entry.hashed()) else { return ControlFlow::Continue(()) };
             let file = saved.originpath.join(OsStr::from_bytes(path.as_bytes()));
             likeness.recorded += 1;
@@ -139,8 +126,7 @@ impl Copies<'_> {
             {
                 let hash = hash_of(&file);
                 let mtime_ns = found.mtime().saturating_mul(1_000_000_000).saturating_add(found.mtime_nsec());
-                let is_version =
-                    |hash: [u8; 32]| Versions::of(self.node).is_kept(&id, found.len(), &hash).unwrap_or(true);
+                let is_version = |hash: [u8; 32]| self.repositories.is_kept(&id, found.len(), &hash).unwrap_or(true);
 
                 likeness.present += 1;
                 if hash == Some(blake3) {
@@ -154,31 +140,18 @@ impl Copies<'_> {
         Ok(visited.map(|()| likeness)?)
     }
 
-    /// Give the table a row for each entry that it lacks.
-    pub(crate) fn seed_table(&self, id: &BucketId, sink: &dyn ChangeSink) -> Result<()> {
-        let mut seed = |path: &TreePath, entry: &Entry| -> Result<()> {
-            let folder_mode = entry.is_directory().then(|| entry.mode().unwrap_or(FOLDER_MODE));
-            let rows = LoopbackBucket::seed_rows(sink, &super::mirror::bucket_path(path)?, folder_mode);
-            let rows = rows?.into_iter().map(|row| (bucket_key(id, b'r', &row.key), row.value));
-            let rows = Vec::from_iter(rows);
-            if rows.is_empty() { Ok(()) } else { self.node.ledger.write_local(&rows).map_err(Error::from) }
-        };
-
-        self.each_entry(id, &mut seed)
-    }
-
     /// Give a bucket its folder back.
-    pub(crate) fn take_back(&self, saved: &BucketConf) -> Result<()> {
+    pub fn take_back(&self, saved: &BucketConf) -> Result<()> {
         let name = &saved.origin;
         let id = bucket_id(saved)?;
-        if !self.node.registry.lock().contains(name) {
-            self.node.registry.lock().make_state_dir(name)?;
+        if !self.catalog.registry.lock().contains(name) {
+            self.catalog.registry.lock().make_state_dir(name)?;
             let row = (bucket_key(&id, SURVIVED, &[]), Some(api::now_us().to_be_bytes().to_vec()));
-            self.node.ledger.write_local(&[row])?;
-            self.seed_table(&id, &*self.sink_of(saved)?)?;
+            self.ledger.write_local(&[row])?;
+            self.migrations.seed_table(&id, &*self.buckets.sink_of(saved)?)?;
             self.end_copy(name, &id)?;
-            Backing::of(self.node, saved).remember()?;
-            self.node.registry.lock().put_bucket(saved)?;
+            Backing::of(&self.buckets, saved).remember()?;
+            self.catalog.registry.lock().put_bucket(saved)?;
         }
 
         // A folder in the root is no copy, and an encrypted one cannot be opened yet.
@@ -190,22 +163,22 @@ impl Copies<'_> {
             Ok(paths) => warning::access_differs(&paths),
             Err(error) => warning::access_not_compared(name, &error),
         };
-        self.note_warnings(name, [warning])
+        self.buckets.note_warnings(name, [warning])
     }
 
     /// A copy that was made without `cp -a` has the right contents, but may be open to other accounts.
     fn paths_with_other_access(&self, saved: &BucketConf) -> Result<Vec<String>> {
-        let (name, bucket) = self.bucket_by_id(&bucket_id(saved)?)?;
-        let past = self.past_of(&bucket.id)?;
-        let rights = RightsAt::new(self.node, &past, past.end())?;
-        let open = self.node.stored_bucket(&name)?;
+        let (name, bucket) = self.catalog.bucket_by_id(&bucket_id(saved)?)?;
+        let past = self.readers.past_of(&bucket.id)?;
+        let rights = RightsAt::new(&self.buckets, &past, past.end())?;
+        let open = self.buckets.stored_bucket(&name)?;
         let files = Restoring::of(&open.fs()?.stored())?;
 
         let mut paths: Vec<String> = Vec::new();
         let mut compare = |path: &TreePath, entry: &Entry| -> Result<()> {
             // The comparison of the contents names a missing entry.
-            let Ok(present) = files.metadata(&super::mirror::bucket_path(path)?) else { return Ok(()) };
-            let wanted = rights.of(self.node, path, entry, None)?;
+            let Ok(present) = files.metadata(&wizefs_storage::ledger_paths::bucket_path(path)?) else { return Ok(()) };
+            let wanted = rights.of(&self.buckets, path, entry, None)?;
             if wanted.is_listed && (present.mode != wanted.metadata.mode || !present.has_accounts_of(&wanted.metadata))
             {
                 paths.push(format!("{name}/{path}"));
@@ -214,32 +187,19 @@ impl Copies<'_> {
         };
 
         compare(&TreePath::root(), &top_folder(&bucket.id, bucket.record.mode))?;
-        self.each_entry(&bucket.id, &mut compare)?;
+        self.migrations.each_entry(&bucket.id, &mut compare)?;
         Ok(paths)
     }
 
-    pub(super) fn each_entry(
-        &self,
-        id: &BucketId,
-        visit: &mut dyn FnMut(&TreePath, &Entry) -> Result<()>,
-    ) -> Result<()> {
-        let mut result = Ok(());
-        let visited = self.node.ledger.entries(id, &mut |path, entry| {
-            result = visit(path, entry);
-            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        visited.map_err(Error::from).and(result)
-    }
-
     /// The disk on which a folder with this identity was, if it is not mounted.
-    pub(crate) fn absent_disk(identity: &[u8]) -> Result<Option<PathBuf>> {
+    pub fn absent_disk(identity: &[u8]) -> Result<Option<PathBuf>> {
         Backing::absent_disk(identity)
     }
 
     /// How an adopted folder differs from the ledger. Its edits are kept as foreign versions.
-    pub(crate) fn later_changes(&self, name: &BucketName) -> Result<Vec<ForeignChange>> {
-        let foreign = Foreign::of(self.node, name)?;
+    pub fn later_changes(&self, name: &BucketName) -> Result<Vec<ForeignChange>> {
+        let foreign = Foreign::of(&self.files, name)?;
         foreign.keep_edits()?;
-        Ok(foreign.review(self.node.findings(name).findings)?.changes)
+        Ok(foreign.review(self.buckets.findings(name).findings)?.changes)
     }
 }

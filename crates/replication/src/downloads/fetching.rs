@@ -1,68 +1,60 @@
 //! Fetches missing versions from the other machines, unless they were erased.
 
-use super::Copies;
-use super::rollback::is_key_file;
-use super::versions::is_away;
-use crate::api::VersionsMode;
-use crate::clock::SECOND;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::versions::Versions;
-use crate::peer::copying::{Holding, Item};
-use crate::problem::Problem;
-use crate::runner::{ONLY, Pace, Worker, only_if};
-use std::collections::BTreeMap;
-use std::ops::ControlFlow;
+use super::Downloads;
+use super::holdings::is_key_file;
+use crate::downloads::Download;
+use crate::downloads::Room;
+use crate::downloads::SMALL_BYTES;
+use crate::readers::is_away;
+use std::io::Read;
+use std::io::{Cursor, Seek};
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{Bucket, BucketId, NodeRecord};
+use wizefs_api::VersionsMode;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_fs::FsError;
+use wizefs_ledger::TxId;
+use wizefs_ledger::{Bucket, BucketId, NodeRecord, TreePath};
+use wizefs_peer::Wanted;
+use wizefs_peer::copying::Source;
+use wizefs_peer::copying::{Holding, Item};
+use wizefs_runner::ONLY;
+use wizefs_storage::content_source::ContentSource;
 
-/// Fetches versions beside the copier, because a long history must not delay the copies of new files.
-pub(in crate::node) static FETCHER: Worker<Node> = Worker {
-    name: "version-fetch",
-    pace: Pace::every(SECOND),
-    backoff: |_| SECOND..=SECOND,
-    due: |node, _| Ok(only_if(!Copies::of(node).requested_fetches().is_empty())),
-    run: |node, _| {
-        Copies::of(node).fetch_requested_versions();
-        Ok(())
-    },
-    problem: |_, error| Problem::task_failed("version-fetch", "missing versions are not fetched", error),
-    finish: None,
-};
+/// The worker that fetches missing versions.
+pub(crate) const FETCHER_NAME: &str = "version-fetch";
 
 /// The result of one attempt to fetch versions.
 #[derive(Default)]
-struct Attempt {
-    has_fetched: bool,
+pub(crate) struct Attempt {
+    pub(crate) has_fetched: bool,
     /// Whether a machine became unreachable, so that a retry may get more.
-    is_interrupted: bool,
-    last_failure: Option<Error>,
+    pub(crate) is_interrupted: bool,
+    pub(crate) last_failure: Option<Error>,
     /// Why it has ended early. That is no failure for a job that fetches what fits.
-    no_room: Option<Error>,
+    pub(crate) no_room: Option<Error>,
 }
 
-impl Copies<'_> {
+impl Downloads {
     /// Fetch a version into the packs, unless it is erased.
-    pub(super) fn keep_version(&self, bucket: &Bucket, item: &Item) -> Result<()> {
+    pub(crate) fn keep_version(&self, bucket: &Bucket, item: &Item) -> Result<()> {
         if self.is_erased(bucket, &item.put)? {
             return Ok(());
         }
 
         self.keep_content(bucket, &item.path, item.wanted())?;
         if self.is_erased(bucket, &item.put)? {
-            Versions::of(self.node).erase_soon(&bucket.id, Vec::new())?;
+            self.repositories.erase_soon(&bucket.id, Vec::new())?;
         }
         Ok(())
     }
 
     /// Fetch the missing versions that one of `nodes` offers, newest first, as far as they fit.
-    fn fetch_items(&self, bucket: &Bucket, nodes: &[NodeRecord], items: &[Item]) -> Result<Attempt> {
+    pub(crate) fn fetch_items(&self, bucket: &Bucket, nodes: &[NodeRecord], items: &[Item]) -> Result<Attempt> {
         let mut attempt = Attempt::default();
         let found = self.elsewhere(bucket, nodes, items)?;
         for (item, found) in items.iter().zip(found).rev() {
-            self.state.updated.fetch_add(1, Ordering::Relaxed);
+            self.local_copies.updated.fetch_add(1, Ordering::Relaxed);
             attempt.is_interrupted |= found.is_unanswered;
             if !found.is_offered || self.holding(bucket, item)? != Holding::Missing {
                 continue;
@@ -70,7 +62,7 @@ impl Copies<'_> {
 
             match self.keep_version(bucket, item) {
                 Ok(()) => attempt.has_fetched = true,
-                Err(error) if error.kind == Kind::NoSpace || self.node.is_stopping() => {
+                Err(error) if error.kind == Kind::NoSpace || self.runner.is_stopping() => {
                     let message = format!("another machine has the content, but this one cannot take it: {error}");
                     attempt.no_room = Some(Error { message, ..error });
                     break;
@@ -85,23 +77,60 @@ impl Copies<'_> {
         Ok(attempt)
     }
 
-    fn can_fetch(&self, id: &BucketId) -> bool {
-        Cluster::of(self.node).has_others() && Versions::of(self.node).mode(id) == VersionsMode::On
+    pub(crate) fn can_fetch(&self, id: &BucketId) -> bool {
+        self.members.has_others() && self.repositories.mode(id) == VersionsMode::On
     }
 
-    /// Fetch a version that somebody wants to read. Returns false if no machine that is on keeps it. A failed transfer is an error.
-    pub(in crate::node) fn fetch_version(&self, id: &BucketId, item: Item) -> Result<bool> {
+    /// Fetch from the other machines, in the background, what this one has lost together with its store.
+    pub fn fetch_lost_versions(&self) -> Result<()> {
+        for bucket in self.ledger.buckets()? {
+            if self.can_fetch(&bucket.id) {
+                self.fetches_versions(&bucket.id, true);
+            }
+        }
+        Ok(())
+    }
+
+    /// The remedy for lost versions, if another machine may have them.
+    pub fn fetch_hint(&self, name: &BucketName) -> Option<String> {
+        self.members.has_others().then(|| format!("fetch lost versions from the other machines: wizefs repair {name}"))
+    }
+
+    /// Whether `Copier::fetch_versions` is due or runs in the background. With `begin`, it is due from now on, after a check of the packs:
+    /// the caller is about to give up its own versions.
+    pub fn fetches_versions(&self, id: &BucketId, begin: bool) -> bool {
+        if begin {
+            self.fetching.lock().insert(*id, true);
+            self.runner.hurry(FETCHER_NAME, ONLY);
+        }
+        self.fetching.lock().contains_key(id)
+    }
+
+    /// Fetch a content into the packs, unless they have it.
+    pub(crate) fn keep_content(&self, bucket: &Bucket, path: &TreePath, wanted: Wanted) -> Result<()> {
+        let is_kept = || self.repositories.is_kept(&bucket.id, wanted.size, &wanted.blake3);
+        if wanted.size == 0 || is_kept()? {
+            return Ok(());
+        }
+
+        self.repositories.store(&bucket.id, &mut self.fetch_replaced(bucket, path, wanted)?)?;
+        if is_kept()? { Ok(()) } else { Err(Error::new(Kind::Damaged, "a content has arrived damaged")) }
+    }
+}
+
+impl ContentSource for Downloads {
+    fn fetch_version(&self, id: &BucketId, item: Item) -> Result<bool> {
         if !self.can_fetch(id) {
             return Ok(false);
         }
-        let (_, bucket) = self.bucket_by_id(id)?;
+        let (_, bucket) = self.catalog.bucket_by_id(id)?;
         if is_key_file(&bucket, &item.path) {
             return Ok(false);
         }
 
         let attempt = self.fetch_items(&bucket, &self.heard_others(), std::slice::from_ref(&item))?;
         // Another reader or a background job may have fetched it meanwhile.
-        if Versions::of(self.node).is_kept(id, item.size, &item.blake3)? {
+        if self.repositories.is_kept(id, item.size, &item.blake3)? {
             return Ok(true);
         }
         match attempt.last_failure.or(attempt.no_room) {
@@ -114,94 +143,45 @@ impl Copies<'_> {
         }
     }
 
-    /// Fetch all versions and manifests that this machine lacks and another one has.
-    pub(crate) fn fetch_versions(&self, id: &BucketId) -> Result<()> {
-        self.retry_last_snapshot(id)?;
-        self.fetch_versions_from(id, &self.heard_others())?.last_failure.map_or(Ok(()), Err)
-    }
-
-    fn fetch_versions_from(&self, id: &BucketId, nodes: &[NodeRecord]) -> Result<Attempt> {
-        if !self.can_fetch(id) {
-            return Ok(Attempt::default());
+    fn fetch_replaced(&self, bucket: &Bucket, path: &TreePath, wanted: Wanted) -> Result<Box<dyn Read>> {
+        let download = Download { downloads: self, bucket, path, wanted };
+        let folder = self.root.path();
+        let room = Room::new(&self.ledger, bucket, folder);
+        if wanted.size < SMALL_BYTES {
+            return Ok(Box::new(Cursor::new(download.small(&room)?)));
         }
-
-        let (_, bucket) = self.bucket_by_id(id)?;
-        let mut attempt = self.fetch_items(&bucket, nodes, &self.versions_that_are(&bucket, Holding::Missing)?)?;
-        attempt.is_interrupted |= !self.fetch_old_manifests(&bucket, nodes)?;
-
-        if attempt.has_fetched {
-            Versions::of(self.node).note_fetched(id)?;
-        }
-        Ok(attempt)
-    }
-
-    /// Fetch from the other machines, in the background, what this one has lost together with its store.
-    pub(crate) fn fetch_lost_versions(&self) -> Result<()> {
-        for bucket in self.node.ledger.buckets()? {
-            if self.can_fetch(&bucket.id) {
-                self.fetches_versions(&bucket.id, true);
-            }
-        }
-        Ok(())
-    }
-
-    /// The remedy for lost versions, if another machine may have them.
-    pub(crate) fn fetch_hint(&self, name: &BucketName) -> Option<String> {
-        Cluster::of(self.node)
-            .has_others()
-            .then(|| format!("fetch lost versions from the other machines: wizefs repair {name}"))
-    }
-
-    /// Whether [`Copies::fetch_versions`] is due or runs in the background. With `begin`, it is due from now on, after a check of the packs:
-    /// the caller is about to give up its own versions.
-    pub(crate) fn fetches_versions(&self, id: &BucketId, begin: bool) -> bool {
-        if begin {
-            self.state.fetching.lock().insert(*id, true);
-            self.node.runner.hurry(&FETCHER, ONLY);
-        }
-        self.state.fetching.lock().contains_key(id)
-    }
-
-    fn check_packs(&self, id: &BucketId) -> Result<()> {
-        let watch = |_| {
-            self.state.updated.fetch_add(1, Ordering::Relaxed);
-            ControlFlow::Continue(())
+        let present = || {
+            let open = self.buckets.stored_bucket(&BucketName::new(bucket.record.name.as_str()).ok()?).ok()?;
+            let fs = open.fs().ok()?.stored();
+            fs.open_file(&wizefs_storage::ledger_paths::bucket_path(path).ok()?).ok()
         };
-        Versions::of(self.node).check(&self.bucket_by_id(id)?.0, &watch).map(drop)
+        let mut file = wizefs_datadir::atomic_file::nameless_file(folder).map_err(FsError::from)?;
+        download.assemble(&file, present().as_ref(), &room)?;
+        file.rewind().map_err(FsError::from)?;
+        Ok(Box::new(file))
     }
 
-    /// The buckets whose missing versions are due, and whether their packs are checked first.
-    fn requested_fetches(&self) -> BTreeMap<BucketId, bool> {
-        let mut requested = self.state.fetching.lock().clone();
-        for id in self.due_first_histories() {
-            requested.entry(id).or_insert(false);
+    fn is_erased(&self, bucket: &Bucket, put: &TxId) -> Result<bool> {
+        if self.repositories.tombstones(&bucket.id)?.puts.contains(put) {
+            return Ok(true);
         }
-        requested
+
+        // A held version must be able to move to a machine that has once erased it to free space.
+        Ok(self.repositories.is_forgotten(&bucket.id, put)? && !self.is_held(bucket)?)
     }
 
-    fn fetch_requested_versions(&self) {
-        for (id, checks) in self.requested_fetches() {
-            let checked = if checks { self.check_packs(&id) } else { Ok(()) };
-
-            let nodes = self.heard_others();
-            let attempt = self.fetch_versions_from(&id, &nodes).unwrap_or_else(|error| Attempt {
-                has_fetched: false,
-                is_interrupted: is_away(&error),
-                last_failure: Some(error),
-                no_room: None,
-            });
-            let is_finished = !attempt.is_interrupted && !self.node.is_stopping();
-            let noted = if is_finished { self.note_history_sources(&id, &nodes) } else { Ok(()) };
-
-            if let Some(error) = attempt.last_failure.or(checked.and(noted).err()) {
-                // Whoever has asked for them compares the versions afterwards.
-                tracing::warn!(bucket = %id, %error, "not all versions are fetched");
-            }
-            if checks {
-                let own = Cluster::of(self.node).own_number();
-                self.state.successors.lock().retain(|other, number| (*other, Some(*number)) != (id, own));
-            }
-            self.state.fetching.lock().retain(|other, other_checks| (*other, *other_checks) != (id, checks));
+    fn expect_answer_of_home(&self, bucket: &Bucket) -> Result<()> {
+        let Some(home) = self.members.others().into_iter().find(|node| node.wallet == bucket.record.owner) else {
+            return Ok(());
+        };
+        let source = Source { links: self.agreement.links(), node: home.number, bucket: &bucket.id };
+        match self.agreement.runtime()?.block_on(source.keeping()) {
+            Err(error) if is_away(&error) => Err(error),
+            _ => Ok(()),
         }
+    }
+
+    fn is_home_reachable(&self, bucket: &Bucket) -> bool {
+        self.readers.is_home_reachable(bucket)
     }
 }

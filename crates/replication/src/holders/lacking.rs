@@ -1,62 +1,63 @@
 //! What the machines lack of a bucket, and why.
 
-use super::Copies;
-use super::mirror::bucket_path;
-use crate::api;
-use crate::error::{Error, Result};
-use crate::name::BucketName;
-use crate::node::cluster::Cluster;
-use crate::node::files::ledger_paths::tree_path;
-use crate::peer::copying::{Lack, Lacking, Source};
-use crate::root::rows;
+use super::Holders;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Result};
+use wizefs_api::name::BucketName;
+use wizefs_datadir::root::rows;
 use wizefs_fs::{AnyBucket, meter};
-use wizefs_ledger::{Bucket, BucketId, History, NodeRecord, Order, TreePath};
+use wizefs_ledger::{Bucket, BucketId, LogScope, NodeRecord, Order, TreePath};
+use wizefs_peer::copying::{Lack, Lacking, Source};
+use wizefs_storage::content_source::CopyProgress;
+use wizefs_storage::ledger_paths::{bucket_path, tree_path};
 
 /// The most paths that are named for one machine.
-pub(super) const MOST_NAMED: usize = 100;
+pub(crate) const MOST_NAMED: usize = 100;
 /// Paths are counted up to this number.
 const MOST_COUNTED: usize = 100_000;
 /// Hashing this many bytes counts as progress, because a large file is hashed after it has arrived.
 const HASHED_STEP: u64 = 256 << 20;
 
-impl Copies<'_> {
+impl Holders {
     /// Say what this node lacks of a bucket. A home names the changes that no other machine can have yet. With `contents_only`,
     /// all paths are counted, except those that lack only their attributes.
     ///
     /// # Errors
     /// The ledger or the bucket cannot be read.
-    pub(crate) fn own_lacking(&self, id: &BucketId, contents_only: bool) -> Result<Lacking> {
-        let steps = self.state.updated.load(Ordering::Relaxed) + self.links().received();
+    pub fn own_lacking(&self, id: &BucketId, contents_only: bool) -> Result<Lacking> {
+        let steps = self.local_copies.updated.load(Ordering::Relaxed) + self.agreement.links().received();
         let progress = steps + meter::HASHED_BYTES.load(Ordering::Relaxed) / HASHED_STEP;
-        let rounds = self.state.rounds.load(Ordering::Relaxed);
+        let rounds = self.local_copies.rounds.load(Ordering::Relaxed);
         let whole = Lack { path: TreePath::root(), problem: None };
-        let Some(bucket) = self.node.ledger.bucket(id)? else {
+        let Some(bucket) = self.ledger.bucket(id)? else {
             // The block that creates the bucket has not arrived yet. An error would make this node look unreachable.
             return Ok(Lacking { rounds, progress, count: 1, paths: vec![whole], ..Lacking::default() });
         };
-        let mut paths = self.lacking(id, if contents_only { MOST_COUNTED } else { MOST_NAMED })?;
+        let mut paths = self.local_copies.lacking(id, if contents_only { MOST_COUNTED } else { MOST_NAMED })?;
         let is_unmarked = paths.is_empty();
         if contents_only {
             paths.retain(|lack| !self.has_content(id, lack).unwrap_or(false));
         }
-        let unwanted = if self.has_files_of(&bucket) {
+        let unwanted = if self.catalog.has_files_of(&bucket) {
             None
-        } else if self.node.ledger.has_strangers() {
+        } else if self.ledger.has_strangers() {
             Some("it copies the bucket only after it has mounted it once".to_owned())
         } else {
             let name = &bucket.record.name;
-            self.is_dropped(id)?.then(|| format!("its copy was dropped; wizefs mount {name} there fetches it again"))
+            self.local_copies
+                .is_dropped(id)?
+                .then(|| format!("its copy was dropped; wizefs mount {name} there fetches it again"))
         };
-        let is_home = bucket.record.owner == *self.node.wallet.public() && !self.is_behind(id)?;
-        let lasting = if is_home { self.flaw_of_home(&bucket)? } else { unwanted };
+        let is_home = bucket.record.owner == *self.ledger.own().public() && !self.catalog.is_behind(id)?;
+        let lasting = if is_home { self.local_copies.flaw_of_home(&bucket)? } else { unwanted };
         if lasting.is_some() {
             // Whoever waits gives up only after more rounds, and an idle node makes none.
-            self.wake_copying();
+            self.local_copies.wake_copying();
         }
-        let failure = self.state.failures.lock().get(id).cloned().or(lasting);
-        if is_unmarked && failure.is_none() && self.copied(id)? < Some(self.end_of(id)?) {
+        let failure = self.local_copies.failures.lock().get(id).cloned().or(lasting);
+        if is_unmarked && failure.is_none() && self.local_copies.copied(id)? < Some(self.end_of(id)?) {
             // It has not looked at the newest changes yet.
             paths.push(whole);
         }
@@ -67,30 +68,30 @@ impl Copies<'_> {
 
     /// Whether a copy has the recorded content at a marked path.
     fn has_content(&self, id: &BucketId, lack: &Lack) -> Result<bool> {
-        let entry = self.node.ledger.entry(id, &lack.path)?;
+        let entry = self.ledger.entry(id, &lack.path)?;
         let Some((_, blake3)) = entry.and_then(|entry| entry.leaf()?.content.file()) else {
             // When a folder is tried, what it lacks gets marks of its own.
             return Ok(lack.problem.is_some());
         };
-        let open = self.node.stored_bucket(&self.bucket_by_id(id)?.0)?;
+        let open = self.buckets.stored_bucket(&self.catalog.bucket_by_id(id)?.0)?;
         let AnyBucket::Loopback(files) = open.fs()?.stored() else { return Ok(false) };
         let known = files.known_content(&bucket_path(&lack.path)?)?;
         Ok(known.is_some_and(|known| Some(known.blake3) == blake3))
     }
 
     /// Get at most `most` paths of a bucket of this node that have changed, but not in a block yet.
-    pub(in crate::node) fn unsent(&self, id: &BucketId, most: usize) -> Result<Vec<TreePath>> {
-        if self.node.open_bucket(id).is_none()
-            && let Ok((name, _)) = self.bucket_by_id(id)
-            && self.node.has_unrecorded(&name).unwrap_or(false)
-            && self.node.bucket(&name).is_err()
+    pub(crate) fn unsent(&self, id: &BucketId, most: usize) -> Result<Vec<TreePath>> {
+        if self.buckets.open_bucket(id).is_none()
+            && let Ok((name, _)) = self.catalog.bucket_by_id(id)
+            && self.buckets.has_unrecorded(&name).unwrap_or(false)
+            && self.buckets.bucket(&name).is_err()
         {
             // A killed node has left changes, and the bucket cannot be opened to find them.
             return Ok(vec![TreePath::root()]);
         }
-        let open = self.node.open_bucket(id);
+        let open = self.buckets.open_bucket(id);
         let Some(fs) = open.as_ref().and_then(|open| open.fs_at_once()) else { return Ok(Vec::new()) };
-        if self.is_copy(id)? {
+        if self.catalog.is_copy(id)? {
             return Ok(Vec::new());
         }
         fs.unsealed(most)?.iter().map(tree_path).collect()
@@ -100,12 +101,12 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// It does not answer.
-    pub(super) fn ask_lacking(&self, node: &NodeRecord, id: &BucketId, contents_only: bool) -> Result<Lacking> {
-        if node.wallet == *self.node.wallet.public() {
+    pub(crate) fn ask_lacking(&self, node: &NodeRecord, id: &BucketId, contents_only: bool) -> Result<Lacking> {
+        if node.wallet == *self.ledger.own().public() {
             return self.own_lacking(id, contents_only);
         }
-        let source = Source { links: self.links(), node: node.number, bucket: id };
-        Cluster::of(self.node).runtime()?.block_on(source.lacking(contents_only))
+        let source = Source { links: self.agreement.links(), node: node.number, bucket: id };
+        self.agreement.runtime()?.block_on(source.lacking(contents_only))
     }
 
     /// Ask a node whose copy is not complete what it lacks.
@@ -114,11 +115,11 @@ impl Copies<'_> {
     }
 
     /// Whether a node has all files of a bucket, as of a position in the log.
-    pub(super) fn has_all(&self, node: &NodeRecord, bucket: &Bucket, position: u64) -> Result<bool> {
-        if node.wallet == *self.node.wallet.public() {
-            return Ok(self.copied(&bucket.id)? >= Some(position));
+    pub(crate) fn has_all(&self, node: &NodeRecord, bucket: &Bucket, position: u64) -> Result<bool> {
+        if node.wallet == *self.ledger.own().public() {
+            return Ok(self.local_copies.copied(&bucket.id)? >= Some(position));
         }
-        let copied = Cluster::of(self.node).runtime()?.block_on(self.links().copied(node.number, &bucket.id))?;
+        let copied = self.agreement.runtime()?.block_on(self.agreement.links().copied(node.number, &bucket.id))?;
         if copied >= Some(position) {
             self.note_copied(bucket, position)?;
         }
@@ -126,9 +127,9 @@ impl Copies<'_> {
     }
 
     /// Get the position in the log that follows the last final transaction of a bucket.
-    pub(super) fn end_of(&self, id: &BucketId) -> Result<u64> {
+    pub(crate) fn end_of(&self, id: &BucketId) -> Result<u64> {
         let mut last = None;
-        let visited = self.node.ledger.visit_history(&History::Bucket(*id), Order::NewestFirst, None, &mut |logged| {
+        let visited = self.ledger.visit_history(&LogScope::Bucket(*id), Order::NewestFirst, None, &mut |logged| {
             last = logged.and_then(|logged| logged.index);
             if last.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
@@ -137,25 +138,25 @@ impl Copies<'_> {
 
     /// Another machine has all files of a bucket up to this position. Only the home remembers that.
     pub(super) fn note_copied(&self, bucket: &Bucket, position: u64) -> Result<()> {
-        if bucket.record.owner != *self.node.wallet.public() || self.known_copied(&bucket.id)? >= position {
+        if bucket.record.owner != *self.ledger.own().public() || self.known_copied(&bucket.id)? >= position {
             return Ok(());
         }
         let row = (rows::copied(&bucket.id), Some(position.to_be_bytes().to_vec()));
-        if let Err(error) = self.node.ledger.write_local(&[row]) {
+        if let Err(error) = self.ledger.write_local(&[row]) {
             tracing::debug!(%error, "cannot note how far a bucket is copied");
         }
         Ok(())
     }
 
     /// Get the last position that [`Self::note_copied`] was given.
-    pub(super) fn known_copied(&self, id: &BucketId) -> Result<u64> {
-        let row = self.node.ledger.local(&rows::copied(id))?;
+    pub(crate) fn known_copied(&self, id: &BucketId) -> Result<u64> {
+        let row = self.ledger.local(&rows::copied(id))?;
         Ok(row.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_be_bytes))
     }
 
     /// Describe what a node lacks. Names are decrypted if the bucket is unlocked here.
-    pub(super) fn lines(&self, bucket: &Bucket, node: &NodeRecord, lacking: &Lacking) -> Result<Vec<api::LackLine>> {
-        let (name, open) = (BucketName::new(bucket.record.name.as_str())?, self.node.open_bucket(&bucket.id));
+    pub(crate) fn lines(&self, bucket: &Bucket, node: &NodeRecord, lacking: &Lacking) -> Result<Vec<api::LackLine>> {
+        let (name, open) = (BucketName::new(bucket.record.name.as_str())?, self.buckets.open_bucket(&bucket.id));
         let whole = lacking.failure.clone().map(|failure| Lack { path: TreePath::root(), problem: Some(failure) });
         let line = |lack: &Lack| {
             let stored = bucket_path(&lack.path)?;

@@ -1,31 +1,31 @@
 //! Which nodes have the files of which bucket.
 
-use super::Copies;
-use crate::api::{self, BucketCopies, CopyLine, CopyState};
-use crate::error::Result;
-use crate::name::BucketName;
-use crate::node::cluster::Cluster;
-use crate::peer::CopyPositions;
+use super::Holders;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, BucketCopies, CopyLine, CopyState};
 use wizefs_ledger::{Bucket, Nodes};
+use wizefs_peer::CopyPositions;
+use wizefs_storage::content_source::CopyProgress;
 
 /// How long the others may take to say which copies they have.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-impl Copies<'_> {
+impl Holders {
     /// Get the copies of other nodes' buckets on this one. A bucket of this node is listed, as incomplete, if it has changes that no
     /// copy can have yet.
-    pub(crate) fn own_copies(&self) -> Result<CopyPositions> {
+    pub fn own_copies(&self) -> Result<CopyPositions> {
         let mut copies = CopyPositions::new();
-        for bucket in self.node.ledger.buckets()? {
-            if !self.has_files_of(&bucket) {
+        for bucket in self.ledger.buckets()? {
+            if !self.catalog.has_files_of(&bucket) {
                 continue;
             }
-            if bucket.record.owner != *self.node.wallet.public() {
-                copies.insert(bucket.id.to_string(), self.copied(&bucket.id)?);
+            if bucket.record.owner != *self.ledger.own().public() {
+                copies.insert(bucket.id.to_string(), self.local_copies.copied(&bucket.id)?);
             } else if !self.unsent(&bucket.id, 1)?.is_empty() {
                 copies.insert(bucket.id.to_string(), None);
             }
@@ -38,17 +38,17 @@ impl Copies<'_> {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn copy_list(&self) -> Result<api::CopyList> {
-        let Some(nodes) = self.node.ledger.nodes() else { return Ok(api::CopyList { v: api::V, buckets: Vec::new() }) };
-        let buckets = self.node.ledger.buckets()?;
+    pub fn copy_list(&self) -> Result<api::CopyList> {
+        let Some(nodes) = self.ledger.nodes() else { return Ok(api::CopyList { v: api::V, buckets: Vec::new() }) };
+        let buckets = self.ledger.buckets()?;
         let positions = buckets.iter().map(|bucket| self.end_of(&bucket.id)).collect::<Result<Vec<_>>>()?;
         let reported = self.ask_for_copies(&nodes)?;
         let line = |(bucket, position): (&Bucket, u64)| {
             let line = copies_of(
                 &nodes,
                 (bucket, position),
-                &self.holders(&nodes, bucket)?,
-                self.is_private(bucket)?,
+                &self.readers.holders(&nodes, bucket)?,
+                self.readers.is_private_bucket(bucket)?,
                 &reported,
             )?;
             if line.copies.iter().any(|copy| copy.state == CopyState::Complete) {
@@ -56,22 +56,22 @@ impl Copies<'_> {
             }
             if let Some(reached) = best_position(&nodes, bucket, &line, &reported) {
                 // The log also grows by the changes of other buckets.
-                self.state.survey.lock().note_position(&line.bucket, reached.min(position), self.node.runner.now_us());
+                self.survey.lock().note_position(&line.bucket, reached.min(position), self.runner.now_us());
             }
             Ok(line)
         };
 
         let lines: Vec<BucketCopies> = buckets.iter().zip(positions).map(line).collect::<Result<_>>()?;
-        self.state.survey.lock().buckets.clone_from(&lines);
+        self.survey.lock().buckets.clone_from(&lines);
         Ok(api::CopyList { v: api::V, buckets: lines })
     }
 
     /// Ask this node, and all that can be reached, at the same time.
     pub(super) fn ask_for_copies(&self, nodes: &Nodes) -> Result<BTreeMap<u64, CopyPositions>> {
-        let links = Cluster::of(self.node).links();
+        let links = self.agreement.links();
         let mut asked = JoinSet::new();
-        let runtime = Cluster::of(self.node).runtime()?;
-        for node in nodes.list.iter().filter(|node| node.wallet != *self.node.wallet.public()) {
+        let runtime = self.agreement.runtime()?;
+        for node in nodes.list.iter().filter(|node| node.wallet != *self.ledger.own().public()) {
             let (links, number) = (links.clone(), node.number);
             if links.heard(number).0 {
                 let answer = async move { Some((number, timeout(PATIENCE, links.copies(number)).await.ok()?.ok()?)) };
@@ -80,7 +80,7 @@ impl Copies<'_> {
         }
         let answers = runtime.block_on(asked.join_all());
         let mut reported: BTreeMap<u64, CopyPositions> = answers.into_iter().flatten().collect();
-        if let Some(own) = nodes.of(self.node.wallet.public()) {
+        if let Some(own) = nodes.of(self.ledger.own().public()) {
             reported.insert(own.number, self.own_copies()?);
         }
         Ok(reported)

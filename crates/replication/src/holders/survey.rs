@@ -1,9 +1,9 @@
 //! What the machines have last reported about their copies.
 
-use crate::api::BucketCopies;
-use crate::clock::{MINUTE, age};
-use crate::name::BucketName;
 use std::collections::BTreeMap;
+use wizefs_api::BucketCopies;
+use wizefs_api::clock::{MINUTE, age};
+use wizefs_api::name::BucketName;
 
 #[derive(Default)]
 pub(super) struct Survey {

@@ -1,16 +1,17 @@
 //! Waits for copies as long as they make progress, and no longer.
 
-use super::Copies;
-use crate::api;
-use crate::error::{Error, Kind, Result, listed};
-use crate::peer::copying::Lacking;
+use super::Holders;
 use std::time::{Duration, Instant};
-use wizefs_ledger::{Bucket, NodeRecord};
+use tokio_util::sync::CancellationToken;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_ledger::{Bucket, BucketId, NodeRecord};
+use wizefs_peer::copying::Lacking;
 
 /// How long a copy may make no progress.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval between questions. It is shorter than the pause of a copy between two updates, so that a busy one is seen complete.
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(80);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(80);
 /// Paths that fail are given up when they were tried in this many more rounds,
 const ROUNDS: u64 = 2;
 /// and for this time.
@@ -47,12 +48,12 @@ impl Watch {
     }
 }
 
-impl Copies<'_> {
+impl Holders {
     /// Wait until a node has all that is final in a bucket now. Returns what it lacks if it gets stuck.
     ///
     /// # Errors
     /// The node does not answer; [`Kind::Stopping`].
-    pub(super) fn wait_for_node(
+    pub(crate) fn wait_for_node(
         &self,
         node: &NodeRecord,
         bucket: &Bucket,
@@ -64,7 +65,7 @@ impl Copies<'_> {
             if watch.is_stuck(&lacking, Instant::now()) {
                 return Ok(Some(lacking));
             }
-            if self.node.is_stopping() {
+            if self.runner.is_stopping() {
                 return Err(Error::new(Kind::Stopping, "the node is stopping"));
             }
             self.expect_not_cancelled(&bucket.id)?;
@@ -74,20 +75,28 @@ impl Copies<'_> {
     }
 
     /// Say in a sentence why a copy is stuck.
-    pub(super) fn why_stuck(&self, bucket: &Bucket, node: &NodeRecord, lacking: &Lacking) -> Result<String> {
+    pub(crate) fn why_stuck(&self, bucket: &Bucket, node: &NodeRecord, lacking: &Lacking) -> Result<String> {
         let lines = self.lines(bucket, node, lacking)?;
         if lines.is_empty() {
             return Ok(format!("{} makes no progress", node.name));
         }
         Ok(listed(&lines.iter().map(api::LackLine::to_string).collect::<Vec<_>>()))
     }
+
+    /// End the work for a `hand` whose client has gone.
+    pub(crate) fn expect_not_cancelled(&self, id: &BucketId) -> Result<()> {
+        if self.readers.hands.lock().get(id).is_some_and(CancellationToken::is_cancelled) {
+            return Err(Error::new(Kind::Busy, "the hand was cancelled"));
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::peer::copying::Lack;
     use wizefs_ledger::TreePath;
+    use wizefs_peer::copying::Lack;
 
     /// The first second at which a copy counts as stuck. For each second, `answer` gives its rounds, its progress, and which of its
     /// paths have failed.

@@ -1,15 +1,15 @@
 //! Since when each machine is a reader of a private bucket. It gets no content that had left the bucket before.
 
-use super::{Copies, Readers};
-use crate::api;
-use crate::error::{Error, Result};
-use crate::peer::Wanted;
-use crate::root::rows;
+use super::Readers;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Result};
+use wizefs_datadir::root::rows;
 use wizefs_ledger::stake::Action;
 use wizefs_ledger::{Body, BucketId, Nodes, PublicKey, Transaction, TreePath};
+use wizefs_peer::Wanted;
 
 /// The private row with [`Removals`].
 const REMOVALS: &[u8] = b"peer/removals";
@@ -32,14 +32,14 @@ struct Removals {
     indexes: BTreeMap<PublicKey, u64>,
 }
 
-impl Readers<'_> {
+impl Readers {
     fn namings(&self, id: &BucketId) -> Result<Namings> {
         let key = rows::namings(id);
-        let row = self.node.ledger.local(&key)?;
+        let row = self.ledger.local(&key)?;
         let mut namings: Namings = row.and_then(|row| borsh::from_slice(&row).ok()).unwrap_or_default();
 
         let start = namings.end;
-        Copies::of(self.node).visit_final(id, Some(start), &mut |logged| {
+        self.visit_final(id, Some(start), &mut |logged| {
             let index = logged.index.unwrap_or_default();
             if let Some(Body::Action(Action::Readers { wallets, .. })) =
                 logged.transaction.as_ref().and_then(Transaction::body)
@@ -57,13 +57,13 @@ impl Readers<'_> {
 
         if namings.end > start {
             // On a full disk, the next call reads the history again.
-            drop(self.node.ledger.write_local(&[(key, borsh::to_vec(&namings).ok())]));
+            drop(self.ledger.write_local(&[(key, borsh::to_vec(&namings).ok())]));
         }
         Ok(namings)
     }
 
     fn removals(&self) -> Result<Removals> {
-        let ledger = &self.node.ledger;
+        let ledger = &self.ledger;
         let last = ledger.nodes().unwrap_or_default().last;
         let cached: Option<Removals> = ledger.local(REMOVALS)?.and_then(|row| borsh::from_slice(&row).ok());
         if let Some(cached) = cached.filter(|cached| cached.last == last) {
@@ -85,9 +85,9 @@ impl Readers<'_> {
     }
 
     /// The wallets of the readers, each with the position in the log since which it is one. A machine that was removed must be named again.
-    pub(super) fn named(&self, id: &BucketId) -> Result<BTreeMap<PublicKey, u64>> {
+    pub(crate) fn named(&self, id: &BucketId) -> Result<BTreeMap<PublicKey, u64>> {
         let mut named: BTreeMap<PublicKey, u64> = BTreeMap::new();
-        if self.node.ledger.readers(id)?.is_empty() {
+        if self.ledger.readers(id)?.is_empty() {
             return Ok(named);
         }
 
@@ -102,7 +102,7 @@ impl Readers<'_> {
 
     /// Whether the home that has last named the readers has included itself.
     pub(super) fn has_named_itself(&self, id: &BucketId) -> Result<bool> {
-        let ledger = &self.node.ledger;
+        let ledger = &self.ledger;
         if ledger.readers(id)?.is_empty() {
             return Ok(false);
         }
@@ -115,23 +115,22 @@ impl Readers<'_> {
     }
 
     /// The position in the log from which the node with this number may have the contents of a bucket. A home gets all.
-    pub(super) fn since(&self, id: &BucketId, number: u64) -> Result<u64> {
-        let copies = Copies::of(self.node);
-        if !self.is_private(id)? || copies.state.successors.lock().get(id) == Some(&number) {
+    pub(crate) fn since(&self, id: &BucketId, number: u64) -> Result<u64> {
+        if !self.is_private(id)? || self.successors.lock().get(id) == Some(&number) {
             return Ok(0);
         }
 
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
+        let nodes = self.ledger.nodes().unwrap_or_default();
         let Some(node) = nodes.get(number) else { return Ok(u64::MAX) };
-        if copies.bucket_by_id(id)?.1.record.owner == node.wallet {
+        if self.catalog.bucket_by_id(id)?.1.record.owner == node.wallet {
             return Ok(0);
         }
         Ok(self.named(id)?.get(&node.wallet).copied().unwrap_or(u64::MAX))
     }
 
     /// Whether the reader with this number may have a content.
-    pub(super) fn may_have(&self, id: &BucketId, number: u64, path: &TreePath, wanted: Wanted) -> Result<bool> {
-        let ledger = &self.node.ledger;
+    pub(crate) fn may_have(&self, id: &BucketId, number: u64, path: &TreePath, wanted: Wanted) -> Result<bool> {
+        let ledger = &self.ledger;
         let is_it = |entry: Option<wizefs_ledger::Entry>| {
             entry.and_then(|entry| entry.hashed()) == Some((wanted.size, wanted.blake3))
         };
@@ -143,7 +142,7 @@ impl Readers<'_> {
             return Ok(true);
         }
 
-        let past = Copies::of(self.node).past_of(id)?;
+        let past = self.past_of(id)?;
         let puts = past.puts_with_hash(ledger, &api::hex(&wanted.blake3))?;
         // The parts of a manifest have no put.
         if puts.last().is_none_or(|last| *last >= since) {

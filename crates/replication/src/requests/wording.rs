@@ -1,7 +1,7 @@
 //! What a request does, in English. Its author may be dishonest, so the text names every change.
 
-use crate::error::Result;
-use crate::terminal::size;
+use wizefs_api::error::Result;
+use wizefs_api::quantity::size;
 use wizefs_ledger::shard::{ShardOp, ShardStatement};
 use wizefs_ledger::stake::{Request, StakeOp};
 use wizefs_ledger::{Ledger, NodeRecord, Nodes, Role};

@@ -1,23 +1,21 @@
 //! Checks that the remaining voters still have a quorum.
 
 use super::{Findings, Risk, Roles};
-use crate::api::NodeRole;
-use crate::error::{Error, Kind, Result};
-use crate::node::cluster::Cluster;
-use crate::warning;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{NodeRole, warning};
 use wizefs_ledger::{NodeRecord, Nodes, Role};
 
-impl Roles<'_> {
+impl Roles {
     pub(super) fn quorum_without(&self, node: &NodeRecord) -> Option<Risk> {
-        self.quorum_of(&self.node.ledger.nodes()?.without(node.number)?)
+        self.quorum_of(&self.ledger.nodes()?.without(node.number)?)
     }
 
     pub(super) fn quorum_without_own_vote(&self) -> Option<Risk> {
-        self.quorum_of(&self.node.ledger.nodes()?.without_vote(|node| node.wallet == *self.node.wallet.public())?)
+        self.quorum_of(&self.ledger.nodes()?.without_vote(|node| node.wallet == *self.ledger.own().public())?)
     }
 
     /// Refuse to agree to nodes that would have no quorum.
-    pub(in crate::node) fn expect_quorum_of(&self, after: &Nodes) -> Result<()> {
+    pub(crate) fn expect_quorum_of(&self, after: &Nodes) -> Result<()> {
         match self.quorum_of(after) {
             Some(Risk { what, remedy }) => Err(Error::new(Kind::Refused, what).hint(remedy)),
             None => Ok(()),
@@ -25,24 +23,23 @@ impl Roles<'_> {
     }
 
     fn quorum_of(&self, after: &Nodes) -> Option<Risk> {
-        let cluster = Cluster::of(self.node);
-        let reachable = cluster.reachable_others();
-        let fitness = |node: &NodeRecord| cluster.links().fitness(node.number);
+        let reachable = self.agreement.reachable_others();
+        let fitness = |node: &NodeRecord| self.agreement.links().fitness(node.number);
         // Raft needs no clocks. If all others differ, the wrong one is here.
         let ignores_clocks = !after.is_staked() || reachable.iter().all(|node| fitness(node).is_only_skewed());
         let is_there = |node: &NodeRecord| {
-            if node.wallet == *self.node.wallet.public() {
-                return !cluster.abstains();
+            if node.wallet == *self.ledger.own().public() {
+                return !self.agreement.abstains();
             }
             let is_fit = fitness(node).describe(node.name.as_str()).is_none()
                 || ignores_clocks && fitness(node).is_only_skewed();
             is_fit
                 && reachable.iter().any(|other| other.number == node.number)
-                && !cluster.links().has_no_voice(node.number)
+                && !self.agreement.links().has_no_voice(node.number)
         };
 
         // The present nodes have just shown a quorum, which only a machine that is there can take away.
-        let before = self.node.ledger.nodes()?;
+        let before = self.ledger.nodes()?;
         let loses_vote = |node: &NodeRecord| {
             node.role == Role::Miner && after.get(node.number).is_none_or(|later| later.stake < node.stake)
         };
@@ -50,9 +47,9 @@ impl Roles<'_> {
             return None;
         }
 
-        let after = &without_roaming_votes(after, &cluster.roaming());
+        let after = &without_roaming_votes(after, &self.members.roaming());
         // Raft replaces a voter only after it has left, and a majority of its old voters must agree to that.
-        let lines = if after.is_staked() { Vec::new() } else { cluster.nodes().nodes };
+        let lines = if after.is_staked() { Vec::new() } else { self.agreement.nodes().nodes };
         let seats = Vec::from_iter(lines.iter().filter(|line| matches!(line.role, NodeRole::Master | NodeRole::Voter)));
         let staying = seats.iter().filter_map(|line| after.get(line.number)).filter(|node| is_there(node)).count();
         if after.have_quorum(is_there) && (seats.len() < 2 || 2 * staying > seats.len()) {
@@ -73,13 +70,13 @@ impl Roles<'_> {
 
     /// A recovery gives up the final blocks that this machine lacks.
     pub(super) fn find_later_blocks(&self, found: &mut Findings) {
-        let cluster = Cluster::of(self.node);
-        let own = self.node.ledger.tip().header.height;
+        let own = self.ledger.tip().header.height;
 
-        for (node, error) in cluster.greet_others() {
+        for (node, error) in self.agreement.greet_others() {
             let name = &node.name;
-            let reported = cluster.links().heard(node.number).1.filter(|height| *height > own && error.is_none());
-            let highest = cluster.links().highest(node.number);
+            let reported =
+                self.agreement.links().heard(node.number).1.filter(|height| *height > own && error.is_none());
+            let highest = self.agreement.links().highest(node.number);
             if error == Some(Kind::Unauthorised) {
                 found.risks.push(Risk {
                     what: format!("{name} runs and has continued without this machine, so there would be two chains"),

@@ -1,18 +1,18 @@
 //! The files and versions that the other machines would not have after a step.
 
 use super::{Findings, Risk, Roles};
-use crate::api::{BucketCopies, CopyState};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::cluster::Cluster;
-use crate::node::copies::{Copies, Readers, STUCK};
-use crate::node::files::foreign::Foreign;
-use crate::node::versions::{Holds, Versions};
-use crate::peer::copying::Item;
-use crate::terminal::count;
-use crate::warning::{self, Warning};
+use crate::local_copies::STUCK;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_api::problem::Code;
+use wizefs_api::quantity::count;
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{BucketCopies, CopyState};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Bucket, NodeRecord};
+use wizefs_peer::copying::Item;
+use wizefs_storage::content_source::CopyProgress;
+use wizefs_storage::files::foreign::Foreign;
 
 /// As in "3 files of docs, such as a.txt". The paths of an encrypted bucket would say nothing.
 fn described(bucket: &Bucket, items: &[Item], noun: &str) -> String {
@@ -25,20 +25,19 @@ fn described(bucket: &Bucket, items: &[Item], noun: &str) -> String {
     }
 }
 
-impl Roles<'_> {
+impl Roles {
     fn own_name(&self) -> String {
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
-        nodes.of(self.node.wallet.public()).map_or_else(|| "this machine".to_owned(), |own| own.name.to_string())
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        nodes.of(self.ledger.own().public()).map_or_else(|| "this machine".to_owned(), |own| own.name.to_string())
     }
 
     /// What a new home would lack, beside the recorded files.
     pub(super) fn find_left_behind(&self, bucket: &Bucket, new: &NodeRecord, found: &mut Findings) -> Result<()> {
-        let copies = Copies::of(self.node);
         let name = &bucket.record.name;
         let node = &new.name;
         found.risks.extend(self.unrecorded(bucket)?);
 
-        if let Err(error) = copies.prepare_successor(bucket, new) {
+        if let Err(error) = self.holders.prepare_successor(bucket, new) {
             found.risks.push(Risk {
                 what: format!("the versions of {name} and their settings cannot be passed to {node}: {error}"),
                 remedy: "try again".to_owned(),
@@ -47,8 +46,8 @@ impl Roles<'_> {
         }
 
         // A version that was erased before a hold cannot move, and stays on this machine.
-        let tombstones = Versions::of(self.node).tombstones(&bucket.id)?;
-        let mut lacking = copies.versions_only_here(bucket, std::slice::from_ref(new))?;
+        let tombstones = self.repositories.tombstones(&bucket.id)?;
+        let mut lacking = self.holders.versions_only_here(bucket, std::slice::from_ref(new))?;
         lacking.retain(|item| !tombstones.puts.contains(&item.put));
         if !lacking.is_empty() {
             found.risks.push(Risk {
@@ -57,7 +56,7 @@ impl Roles<'_> {
             });
         }
 
-        let erased = copies.erased_but_kept_on(bucket, new)?;
+        let erased = self.holders.erased_but_kept_on(bucket, new)?;
         if !erased.is_empty() {
             let versions = described(bucket, &erased, "erased version");
             found.warnings.push(warning::erased_versions_elsewhere(&node, &versions));
@@ -69,7 +68,7 @@ impl Roles<'_> {
     ///
     /// # Errors
     /// [`Kind::Refused`] for changes that have not come through wizefs.
-    pub(in crate::node) fn expect_recorded(&self, bucket: &Bucket) -> Result<()> {
+    pub(crate) fn expect_recorded(&self, bucket: &Bucket) -> Result<()> {
         if let Some(Risk { what, remedy }) = self.unrecorded(bucket)? {
             return Err(Error::new(Kind::Refused, format!("nothing was changed: {what}")).hint(remedy));
         }
@@ -77,24 +76,23 @@ impl Roles<'_> {
     }
 
     fn record(&self, name: &BucketName) -> Result<()> {
-        crate::node::snapshots::request(self.node, Some(name));
-        self.node.sync(Some(name), true).map(drop)
+        wizefs_storage::buckets::snapshots::request(&self.buckets, Some(name));
+        self.files.sync(Some(name), true).map(drop)
     }
 
     /// The changes in an adopted folder or archive that have not come through wizefs.
     fn unrecorded(&self, bucket: &Bucket) -> Result<Option<Risk>> {
         let name = BucketName::new(bucket.record.name.as_str())?;
-        let conf = self.node.conf(&name)?;
-        if !conf.adopted || conf.kind()? == BucketKind::Zip || self.node.is_encrypted(&bucket.id)? {
+        let conf = self.catalog.conf(&name)?;
+        if !conf.adopted || conf.kind()? == BucketKind::Zip || self.catalog.is_encrypted(&bucket.id)? {
             return Ok(None);
         }
 
         let folder = conf.originpath.display();
-        let copies = Copies::of(self.node);
-        let changes = if copies.is_copy(&bucket.id)? {
-            copies.edits_in_copy(&name, bucket)
+        let changes = if self.catalog.is_copy(&bucket.id)? {
+            self.edits_in_copy(&name, bucket)
         } else {
-            Foreign::of(self.node, &name).and_then(|foreign| foreign.differences(&BucketPath::default(), &[]))
+            Foreign::of(&self.files, &name).and_then(|foreign| foreign.differences(&BucketPath::default(), &[]))
         };
         let what = match changes {
             Ok(paths) if paths.is_empty() => return Ok(None),
@@ -105,7 +103,7 @@ impl Roles<'_> {
             ),
             Err(error) => format!("{folder} cannot be compared with the ledger: {error}"),
         };
-        let remedy = if bucket.record.owner == *self.node.wallet.public() {
+        let remedy = if bucket.record.owner == *self.ledger.own().public() {
             format!("on {}: wizefs verify {name}, and wizefs accept {name} --all", self.own_name())
         } else {
             format!("on {}: store what you need with wizefs put, and run wizefs repair {name}", self.own_name())
@@ -115,11 +113,10 @@ impl Roles<'_> {
 
     /// What the chain loses with a machine. If that one answers, it says so itself.
     pub(super) fn find_stranded(&self, node: &NodeRecord, found: &mut Findings) -> Result<()> {
-        let cluster = Cluster::of(self.node);
-        if node.wallet == *self.node.wallet.public() {
+        if node.wallet == *self.ledger.own().public() {
             found.risks.extend(self.stranded_here()?);
-        } else if self.node.ledger.has_strangers() {
-            if !self.node.ledger.is_staked() && cluster.reachable_others().contains(node) {
+        } else if self.ledger.has_strangers() {
+            if !self.ledger.is_staked() && self.agreement.reachable_others().contains(node) {
                 found.risks.push(Risk {
                     what: format!("{} runs, and no other member has agreed to its removal", node.name),
                     remedy: "let it leave by itself, or switch to stake again first".to_owned(),
@@ -128,8 +125,8 @@ impl Roles<'_> {
             // A stranger's own files must not protect it from its removal.
             let risks = self.stranded_there(node, &mut found.warnings)?;
             found.warnings.extend(risks.iter().map(|risk| warning::risk_accepted(&risk.what)));
-        } else if cluster.reachable_others().contains(node) {
-            match cluster.runtime()?.block_on(cluster.links().stranded::<Vec<Risk>>(node.number)) {
+        } else if self.agreement.reachable_others().contains(node) {
+            match self.agreement.runtime()?.block_on(self.agreement.links().stranded::<Vec<Risk>>(node.number)) {
                 Ok(risks) => found.risks.extend(risks),
                 // It may still be passing versions on.
                 Err(_) => found.risks.push(Risk {
@@ -147,25 +144,24 @@ impl Roles<'_> {
 
     /// The buckets of which a machine that cannot be asked may have the only complete files.
     fn stranded_there(&self, node: &NodeRecord, warnings: &mut Vec<Warning>) -> Result<Vec<Risk>> {
-        let copies = Copies::of(self.node);
-        let mut remaining = copies.heard_others();
-        remaining.extend(self.node.ledger.nodes().unwrap_or_default().of(self.node.wallet.public()).cloned());
+        let mut remaining = self.downloads.heard_others();
+        remaining.extend(self.ledger.nodes().unwrap_or_default().of(self.ledger.own().public()).cloned());
         remaining.retain(|other| other != node);
 
-        let own = Cluster::of(self.node).own_number().unwrap_or_default();
+        let own = self.members.own_number().unwrap_or_default();
         let mut risks: Vec<Risk> = Vec::new();
-        for bucket in self.node.ledger.buckets()? {
-            let mut machines = copies.machines_with_files(&bucket)?;
+        for bucket in self.ledger.buckets()? {
+            let mut machines = self.holders.machines_with_files(&bucket)?;
             if bucket.counts.files == 0 || !machines.contains(node) {
                 continue;
             }
             machines.retain(|machine| remaining.contains(machine));
             let name = &bucket.record.name;
             if let Some(reader) = machines.first()
-                && !Readers::of(self.node).includes(&bucket.id, own)?
+                && !self.readers.includes(&bucket.id, own)?
             {
                 warnings.push(warning::reader_not_asked(&reader.name, &name));
-            } else if !copies.wait_for_any(&bucket, &machines) {
+            } else if !self.holders.wait_for_any(&bucket, &machines) {
                 risks.push(Risk {
                     what: format!("no reachable machine besides {} has all files of {name}", node.name),
                     remedy: format!(
@@ -178,13 +174,13 @@ impl Roles<'_> {
     }
 
     /// What only this machine has, of all buckets.
-    pub(crate) fn stranded_here(&self) -> Result<Vec<Risk>> {
+    pub fn stranded_here(&self) -> Result<Vec<Risk>> {
         let mut risks: Vec<Risk> = Vec::new();
-        for bucket in self.node.ledger.buckets()? {
-            if !Copies::of(self.node).has_files_of(&bucket) {
+        for bucket in self.ledger.buckets()? {
+            if !self.catalog.has_files_of(&bucket) {
                 continue;
             }
-            if bucket.record.owner == *self.node.wallet.public() {
+            if bucket.record.owner == *self.ledger.own().public() {
                 risks.extend(self.unsynced(&bucket)?);
             } else {
                 risks.extend(self.uncompared(&bucket)?);
@@ -193,9 +189,9 @@ impl Roles<'_> {
             risks.extend(self.only_here(&bucket)?);
         }
 
-        for id in Versions::of(self.node).all() {
-            if let Some(deleted) = self.node.ledger.bucket(&id)?.filter(|bucket| bucket.record.closed)
-                && Holds::of(self.node).get(&id)?.is_some()
+        for id in self.repositories.all() {
+            if let Some(deleted) = self.ledger.bucket(&id)?.filter(|bucket| bucket.record.closed)
+                && self.holds.get(&id)?.is_some()
             {
                 let name = &deleted.record.name;
                 risks.push(Risk {
@@ -208,8 +204,8 @@ impl Roles<'_> {
             }
         }
 
-        let replaced = self.node.root.path().join("replaced");
-        if crate::node::health::incidents::has(self.node, crate::problem::Code::FILES_SET_ASIDE) {
+        let replaced = self.root.path().join("replaced");
+        if wizefs_storage::catalog::incidents::has(&self.root, Code::FILES_SET_ASIDE) {
             risks.push(Risk {
                 what: format!("only {} has the files that were set aside in {}", self.own_name(), replaced.display()),
                 remedy: "save what you need, and acknowledge that problem: wizefs problems".to_owned(),
@@ -220,11 +216,10 @@ impl Roles<'_> {
 
     /// Wait for a copy to catch up. A former home that has not become a copy by then may have unrecorded work.
     fn uncompared(&self, bucket: &Bucket) -> Result<Option<Risk>> {
-        let copies = Copies::of(self.node);
-        if !bucket.record.closed && !copies.is_frozen(&self.node.ledger.nodes().unwrap_or_default(), &bucket.id)? {
-            copies.wait_for_copying(STUCK, &|| Ok(copies.copied(&bucket.id)?.is_some()))?;
+        if !bucket.record.closed && !self.readers.is_frozen(&self.ledger.nodes().unwrap_or_default(), &bucket.id)? {
+            self.local_copies.wait_for_copying(STUCK, &|| Ok(self.local_copies.copied(&bucket.id)?.is_some()))?;
         }
-        if !copies.was_home(&bucket.id)? {
+        if !self.catalog.was_home(&bucket.id)? {
             return Ok(None);
         }
 
@@ -241,7 +236,7 @@ impl Roles<'_> {
         let name = BucketName::new(bucket.record.name.as_str())?;
         let what = match self.record(&name) {
             Err(error) => format!("the last changes of {name} are not recorded: {error}"),
-            Ok(()) if Copies::of(self.node).unsent(&bucket.id, 1)?.is_empty() => return Ok(None),
+            Ok(()) if self.holders.unsent(&bucket.id, 1)?.is_empty() => return Ok(None),
             Ok(()) => format!("programs are still changing {name}"),
         };
         Ok(Some(Risk {
@@ -252,44 +247,43 @@ impl Roles<'_> {
 
     /// The files and versions of a bucket that no other machine has, or can fetch now.
     fn only_here(&self, bucket: &Bucket) -> Result<Vec<Risk>> {
-        let copies = Copies::of(self.node);
-        let nodes = self.node.ledger.nodes().unwrap_or_default();
-        let reachable = Cluster::of(self.node).reachable_others();
-        if bucket.record.closed && Holds::of(self.node).get(&bucket.id)?.is_none() {
+        let nodes = self.ledger.nodes().unwrap_or_default();
+        let reachable = self.agreement.reachable_others();
+        if bucket.record.closed && self.holds.get(&bucket.id)?.is_none() {
             return Ok(Vec::new());
         }
 
         let name = &bucket.record.name;
         let own = self.own_name();
-        let is_former_reader = !bucket.record.closed && copies.is_frozen(&nodes, &bucket.id)?;
+        let is_former_reader = !bucket.record.closed && self.readers.is_frozen(&nodes, &bucket.id)?;
 
-        let mut others = copies.machines_with_files(bucket)?;
+        let mut others = self.holders.machines_with_files(bucket)?;
         others.retain(|node| reachable.contains(node));
         others.sort_by_key(|node| node.wallet != bucket.record.owner);
 
-        copies.wait_for_any(bucket, &others);
+        self.holders.wait_for_any(bucket, &others);
         let mut checked: Vec<NodeRecord> = Vec::new();
-        let mut files = copies.files_only_here(bucket, &checked)?;
-        let mut versions = copies.versions_only_here(bucket, &checked)?;
+        let mut files = self.holders.files_only_here(bucket, &checked)?;
+        let mut versions = self.holders.versions_only_here(bucket, &checked)?;
         for node in others {
             if files.is_empty() && versions.is_empty() {
                 break;
             }
             // After a failure, what that machine has does not count.
-            if copies.pass_versions(bucket, &node).is_ok() {
+            if self.holders.pass_versions(bucket, &node).is_ok() {
                 checked.push(node);
-                files = copies.files_only_here(bucket, &checked)?;
-                versions = copies.versions_only_here(bucket, &checked)?;
+                files = self.holders.files_only_here(bucket, &checked)?;
+                versions = self.holders.versions_only_here(bucket, &checked)?;
             }
         }
 
-        let tombstones = Versions::of(self.node).tombstones(&bucket.id)?;
+        let tombstones = self.repositories.tombstones(&bucket.id)?;
         let are_erased = files.is_empty() && versions.iter().all(|item| tombstones.puts.contains(&item.put));
         let remedy = match nodes.of(&bucket.record.owner) {
             _ if are_erased => {
                 format!("they were erased before the hold; to keep them: wizefs restore {name} --at WHEN --to DIR")
             }
-            Some(home) if home.wallet == *self.node.wallet.public() => format!("on {own}: wizefs hand {name} NODE"),
+            Some(home) if home.wallet == *self.ledger.own().public() => format!("on {own}: wizefs hand {name} NODE"),
             Some(home) if !reachable.contains(home) => {
                 format!("start {}; if it is gone for good: wizefs hand {name} NODE --force", home.name)
             }
@@ -320,7 +314,7 @@ impl Roles<'_> {
     /// A copy under a hold can still be dropped by force, because no other machine decides what this one stores.
     pub(super) fn find_lost_with_copy(&self, bucket: &Bucket, found: &mut Findings) -> Result<()> {
         let name = &bucket.record.name;
-        if let Some(hold) = Holds::of(self.node).get(&bucket.id)? {
+        if let Some(hold) = self.holds.get(&bucket.id)? {
             found.risks.push(Risk {
                 what: format!("{name} is under a hold: {}", hold.reason),
                 remedy: "keep this copy until the hold has ended".to_owned(),
@@ -333,13 +327,12 @@ impl Roles<'_> {
 
     /// After a recovery, this machine can fetch nothing until the others have joined again.
     pub(super) fn find_incomplete(&self, found: &mut Findings) -> Result<()> {
-        let cluster = Cluster::of(self.node);
-        if cluster.has_outdated_files()? {
+        if self.catalog.has_outdated_files()? {
             let what = "this machine was restored from a backup, and its files are older than its blocks".to_owned();
             let is_fit = |node: &NodeRecord| {
-                node.role == wizefs_ledger::Role::Miner && !cluster.links().has_no_voice(node.number)
+                node.role == wizefs_ledger::Role::Miner && !self.agreement.links().has_no_voice(node.number)
             };
-            match cluster.reachable_others().into_iter().find(is_fit) {
+            match self.agreement.reachable_others().into_iter().find(is_fit) {
                 Some(other) => found
                     .risks
                     .push(Risk { what, remedy: format!("run wizefs recover on {}, and join again here", other.name) }),
@@ -352,7 +345,7 @@ impl Roles<'_> {
             line.home.as_ref() == Some(&own)
                 || line.copies.iter().any(|copy| copy.node == own && copy.state == CopyState::Complete)
         };
-        let buckets = Copies::of(self.node).copy_list()?.buckets;
+        let buckets = self.holders.copy_list()?.buckets;
         let lacking: Vec<String> =
             buckets.iter().filter(|line| !is_here(line)).map(|line| line.bucket.to_string()).collect();
         if !lacking.is_empty() {

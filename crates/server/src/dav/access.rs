@@ -1,10 +1,10 @@
 //! Gives a copy the group, the permissions and the ACLs of its original, so that nobody else can read it.
 
-use crate::error::{Error, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::{Action, Caller};
+use wizefs_api::error::{Error, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::{BucketPath, Metadata, Replacing, Restoring, Source};
+use wizefs_node::Node;
+use wizefs_storage::access::{Action, Caller};
 
 /// The copy keeps its owner.
 pub(super) fn give(
@@ -14,7 +14,7 @@ pub(super) fn give(
     path: &BucketPath,
     original: &Metadata,
 ) -> Result<()> {
-    let bucket = node.bucket(name)?;
+    let bucket = node.buckets.bucket(name)?;
     let fs = bucket.fs()?;
     let stored = bucket.stored_path(path)?;
     let failed = |error| Error::cannot("set the permissions of", name, path, error);

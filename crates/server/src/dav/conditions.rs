@@ -3,10 +3,10 @@
 //! That crate ignores malformed conditions, and so could replace a file that the client wanted to keep. For others it reads
 //! beyond the end, and the connection breaks.
 
-use crate::error::{Error, Kind, Result};
 use crate::http::ranges::conditions;
-use crate::node::Conditions;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_storage::files::conditions::Conditions;
 
 /// `If` of RFC 4918, 10.4.
 const IF: HeaderName = HeaderName::from_static("if");

@@ -1,16 +1,16 @@
 //! The modification time that Windows sends after an upload. dav-server confirms that property without storing it.
 
-use crate::error::{Error, Kind, Result};
-use crate::http::blocking;
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::Response;
 use jiff::fmt::rfc2822::DateTimeParser;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::BucketPath;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::Caller;
 use xmltree::{Element, XMLNode};
 
 const PROPERTY: (&str, &str) = ("Win32LastModifiedTime", "urn:schemas-microsoft-com:");
@@ -55,7 +55,7 @@ pub(super) async fn apply(
     let body = axum::body::to_bytes(body, usize::MAX).await.map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
 
     if status_in(&body).is_some_and(|status| status.contains(" 200 ")) {
-        blocking(move || node.set_modified(&caller, &name, &path, time_ns)).await?;
+        blocking(move || node.files.set_modified(&caller, &name, &path, time_ns)).await?;
     }
     Ok(Response::from_parts(head, Body::from(body)))
 }

@@ -1,9 +1,9 @@
 //! Files and folders as WebDAV shows them.
 
-use crate::api;
 use dav_server::fs::{DavDirEntry, DavMetaData, FsFuture, FsResult};
 use futures_util::FutureExt;
 use std::time::SystemTime;
+use wizefs_api as api;
 
 /// Attributes of a file or folder.
 #[derive(Debug, Clone)]

@@ -2,25 +2,27 @@
 
 use super::dav_error;
 use super::entry::Meta;
-use crate::api;
-use crate::error::{Error, Kind};
-use crate::http::blocking;
 use crate::http::body::Upload;
 use crate::http::places::{Place, place};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
-use crate::node::{Conditions, PutOptions};
 use bytes::{Buf, Bytes};
 use dav_server::fs::{DavFile, DavMetaData, FsError, FsFuture, OpenOptions};
 use futures_util::{FutureExt, StreamExt};
 use std::io::SeekFrom;
 use std::sync::Arc;
-use tokio::sync::mpsc::{Sender, channel};
+use tokio::sync::mpsc::Sender;
+use tokio::sync::mpsc::channel;
 use tokio::task::JoinHandle;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::name::BucketName;
 use wizefs_fs::{BucketPath, Verified};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::Caller;
+use wizefs_storage::files::PutOptions;
+use wizefs_storage::files::conditions::Conditions;
 
-type Result<T> = std::result::Result<T, FsError>;
+pub(super) type Result<T> = std::result::Result<T, FsError>;
 
 /// A file that is read, in the cases where it is not sent as a download.
 pub(super) struct Reading {
@@ -37,8 +39,8 @@ impl Reading {
         path: BucketPath,
     ) -> Result<Box<dyn DavFile>> {
         let opened = blocking(move || {
-            let entry = node.entry_at(&caller, &name, &path)?;
-            let (_, content) = node.open_for(&caller, &name, &path, false)?;
+            let entry = node.files.entry_at(&caller, &name, &path)?;
+            let (_, content) = node.files.open_for(&caller, &name, &path, false)?;
             Ok((entry, content))
         });
         let (entry, content) = opened.await.map_err(|error| dav_error(&error))?;
@@ -104,7 +106,7 @@ impl DavFile for Reading {
 pub(super) struct Writing {
     /// Pieces, and at the end an empty one. An upload that ends without that is discarded.
     sender: Option<Sender<Option<Bytes>>>,
-    storing: Option<JoinHandle<crate::error::Result<api::Stored>>>,
+    storing: Option<JoinHandle<wizefs_api::error::Result<api::Stored>>>,
     stored: Option<api::Stored>,
     _place: Place,
 }
@@ -127,9 +129,9 @@ impl Writing {
             if let Some((parent, _)) = path.split_last()
                 && !parent.is_root()
             {
-                there.entry_at(&asker, &name, &parent)?;
+                there.files.entry_at(&asker, &name, &parent)?;
             }
-            match there.entry_at(&asker, &name, &path) {
+            match there.files.entry_at(&asker, &name, &path) {
                 Ok(_) if create_new => Err(Error::new(Kind::FileExists, format!("{name}/{path} exists"))),
                 Ok(entry) if entry.kind != "file" => {
                     Err(Error::new(Kind::NotAFile, format!("{name}/{path} is not a file")))
@@ -149,7 +151,7 @@ impl Writing {
         });
         let mut upload = Upload::of_stream(pieces.boxed());
         let storing = tokio::task::spawn_blocking(wizefs_fs::Actors::carry(move || {
-            let stored = node.put(&caller, &conditions, &name, &path, PutOptions::default(), &mut upload);
+            let stored = node.files.put(&caller, &conditions, &name, &path, PutOptions::default(), &mut upload);
             drop(upload);
             stored
         }));

@@ -2,16 +2,19 @@
 
 use super::PREFIX;
 use super::request::Transfer;
-use crate::api::url::segments;
-use crate::error::{Error, Kind, Result};
+use crate::http::content_stream;
 use crate::http::forward::Home;
-use crate::http::{blocking, content_stream, failure};
-use crate::node::access::Caller;
-use crate::node::{Foreign, Node};
 use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode, header};
 use axum::response::Response;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::response::failure;
+use wizefs_api::url::segments;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::Caller;
+use wizefs_storage::files::foreign::Foreign;
 
 /// Copy a file of this node to the home of the destination, which checks its own locks.
 pub(super) async fn copy(
@@ -31,8 +34,8 @@ pub(super) async fn copy(
     }
     let (bucket, path) = transfer.from;
     let open = move || {
-        let (_, content) = node.get_for(&caller, &bucket, &path)?;
-        Foreign::of(&node, &bucket)?.expect_vouched(&path)?;
+        let (_, content) = node.files.get_for(&caller, &bucket, &path)?;
+        Foreign::of(&node.files, &bucket)?.expect_vouched(&path)?;
         Ok(content)
     };
     let content = match blocking(open).await {

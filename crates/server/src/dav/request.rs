@@ -2,19 +2,19 @@
 
 use super::tree::Tree;
 use super::{PREFIX, Place, is_dav};
-use crate::api::url::segments;
-use crate::error::{Error, Kind, Result};
-use crate::http::access::{Caller, Need};
 use crate::http::body::Sent;
 use crate::http::rest_of;
-use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
 use futures_util::StreamExt;
 use std::io;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::url::segments;
 use wizefs_fs::{BucketPath, FoundKind};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::{Caller, Need};
 
 /// Facts about the request that the crate does not pass on to its calls.
 #[derive(Debug, Clone)]
@@ -43,7 +43,7 @@ impl Purpose {
     /// # Errors
     /// As [`Tree::expect_removable`].
     pub(super) fn of_delete(node: &Node, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<Purpose> {
-        match node.kind_at(name, path) {
+        match node.files.kind_at(name, path) {
             Ok(Some(FoundKind::Directory)) => {
                 Tree::at(node, caller, name, path).expect_removable().map(|()| Purpose::Delete)
             }
@@ -88,9 +88,9 @@ pub(super) fn expect_allowed(node: &Node, caller: &Caller, request: &Request) ->
         _ => Need::Owner,
     };
     let expect = |need: Need, place: BucketPath| match Place::of(place.as_bytes())? {
-        Place::In(name, _) => caller.require(node, need, Some(&name)),
-        Place::Top if need == Need::ReadFiles => caller.require(node, Need::ReadSome, None),
-        Place::Top => caller.require(node, Need::Owner, None),
+        Place::In(name, _) => caller.require(&node.access, need, Some(&name)),
+        Place::Top if need == Need::ReadFiles => caller.require(&node.access, Need::ReadSome, None),
+        Place::Top => caller.require(&node.access, Need::Owner, None),
     };
 
     expect(need, place(request.uri())?)?;
@@ -151,7 +151,8 @@ impl Transfer {
     /// # Errors
     /// [`Kind::NotAFile`] for a destination that WebDAV does not have; as [`Tree::expect_intact`] and [`Tree::expect_removable`].
     pub(super) fn purpose(self, node: &Node, caller: &Caller) -> Result<Purpose> {
-        let kind = |(name, path): &(BucketName, BucketPath)| node.entry_at(caller, name, path).map(|entry| entry.kind);
+        let kind =
+            |(name, path): &(BucketName, BucketPath)| node.files.entry_at(caller, name, path).map(|entry| entry.kind);
         let (source, target) = (kind(&self.from), kind(&self.to));
         match (source.as_deref(), target.as_deref()) {
             (_, Ok(kind)) if !matches!(kind, "file" | "directory") => {

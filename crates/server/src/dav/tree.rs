@@ -3,12 +3,15 @@
 
 use super::entry::Named;
 use super::{MOST_LEVELS, access};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path};
-use crate::node::access::{Action, Caller};
-use crate::node::{Conditions, Foreign, Node, PutOptions};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
 use wizefs_fs::{BucketPath, FoundKind};
+use wizefs_node::Node;
+use wizefs_storage::access::{Action, Caller};
+use wizefs_storage::files::PutOptions;
+use wizefs_storage::files::conditions::Conditions;
+use wizefs_storage::files::foreign::Foreign;
 
 /// A file, or a folder with everything in it.
 #[derive(Clone, Copy)]
@@ -35,7 +38,8 @@ impl<'a> Tree<'a> {
     /// Everything in the tree, each folder before its entries. A client does not see what WebDAV does not have, so a tree with
     /// such an entry is refused.
     fn items(self) -> Result<Vec<Item>> {
-        let (mut items, mut waiting) = (Vec::new(), vec![(self.node.entry_at(self.caller, self.name, self.top)?, 0)]);
+        let (mut items, mut waiting) =
+            (Vec::new(), vec![(self.node.files.entry_at(self.caller, self.name, self.top)?, 0)]);
         while let Some((entry, level)) = waiting.pop() {
             if level > 0 && Named::of(&entry, false).is_none() {
                 let place = format!("{}/{}", self.name, entry.path.text());
@@ -47,7 +51,8 @@ impl<'a> Tree<'a> {
                 let text = format!("{}/{} has more than {MOST_LEVELS} levels of folders", self.name, self.top);
                 return Err(Error::new(Kind::Unauthorised, text).hint("do this in a mount"));
             }
-            let entries = if is_folder { self.node.list(self.caller, self.name, &path)?.entries } else { Vec::new() };
+            let entries =
+                if is_folder { self.node.files.list(self.caller, self.name, &path)?.entries } else { Vec::new() };
             items.push(Item { path, is_folder, is_protected: !entries.is_empty() && !is_writable(&entry) });
             waiting.extend(entries.into_iter().map(|entry| (entry, level + 1)));
         }
@@ -59,12 +64,12 @@ impl<'a> Tree<'a> {
     /// # Errors
     /// [`Kind::NotAFile`] for an entry that WebDAV does not have; [`Kind::Damaged`] for a damaged, foreign or missing one.
     pub(super) fn expect_intact(self) -> Result<()> {
-        let foreign = Foreign::of(self.node, self.name)?;
+        let foreign = Foreign::of(&self.node.files, self.name)?;
         for item in self.items()? {
             if item.is_folder {
                 foreign.expect_none_missing(&item.path)?;
             } else {
-                self.node.get_for(self.caller, self.name, &item.path)?;
+                self.node.files.get_for(self.caller, self.name, &item.path)?;
                 foreign.expect_vouched(&item.path)?;
             }
         }
@@ -78,13 +83,13 @@ impl<'a> Tree<'a> {
     pub(super) fn expect_removable(self) -> Result<()> {
         if !self.caller.is_owner() {
             for item in self.items()? {
-                self.node.check_access(self.caller, self.name, &item.path, Action::Remove)?;
-                self.node.expect_replaceable(self.caller, self.name, &item.path)?;
+                self.node.access.check_access(self.caller, self.name, &item.path, Action::Remove)?;
+                self.node.files.expect_replaceable(self.caller, self.name, &item.path)?;
             }
         }
 
         let parent = self.parent();
-        let protected = if is_writable(&self.node.entry_at(self.caller, self.name, &parent)?) {
+        let protected = if is_writable(&self.node.files.entry_at(self.caller, self.name, &parent)?) {
             self.items()?.into_iter().find(|item| item.is_protected).map(|item| item.path)
         } else {
             Some(parent)
@@ -103,14 +108,14 @@ impl<'a> Tree<'a> {
 
     fn remove_items(self, items: &[Item]) -> Result<()> {
         items.iter().rev().try_for_each(|item| match item.is_folder {
-            true => self.node.remove_dir(self.caller, self.name, &item.path),
-            false => self.node.remove(self.caller, &Conditions::default(), self.name, &item.path).map(drop),
+            true => self.node.files.remove_dir(self.caller, self.name, &item.path),
+            false => self.node.files.remove(self.caller, &Conditions::default(), self.name, &item.path).map(drop),
         })
     }
 
     /// Move it within its bucket.
     pub(super) fn move_to(self, target: Tree<'_>) -> Result<()> {
-        target.replace(self, || self.node.rename(self.caller, self.name, self.top, target.top))
+        target.replace(self, || self.node.files.rename(self.caller, self.name, self.top, target.top))
     }
 
     /// Copy it. A copy that fails is removed.
@@ -131,25 +136,32 @@ impl<'a> Tree<'a> {
     fn copy_item(self, item: &Item, target: Tree<'_>) -> Result<Item> {
         let below = &item.path.as_bytes()[self.top.as_bytes().len()..];
         let path = bucket_path(&[target.top.as_bytes(), below].concat())?;
-        let mut original = self.node.metadata(self.name, &item.path)?;
+        let mut original = self.node.files.metadata(self.name, &item.path)?;
 
         if item.is_folder {
-            self.node.make_dir(self.caller, target.name, &path)?;
+            self.node.files.make_dir(self.caller, target.name, &path)?;
             // Its entries follow.
             original.iter_mut().for_each(|folder| folder.mode |= 0o700);
         } else {
-            let (recorded, content) = self.node.open_for(self.caller, self.name, &item.path, false)?;
-            Foreign::of(self.node, self.name)?.expect_vouched(&item.path)?;
+            let (recorded, content) = self.node.files.open_for(self.caller, self.name, &item.path, false)?;
+            Foreign::of(&self.node.files, self.name)?.expect_vouched(&item.path)?;
 
             // Most files need only their mode. The others are private until they have their group and their ACL.
             let folder = path.split_last().map_or(BucketPath::ROOT, |(folder, _)| folder);
-            let group = self.node.metadata(target.name, &folder)?.map(|folder| folder.gid);
+            let group = self.node.files.metadata(target.name, &folder)?.map(|folder| folder.gid);
             original = original.filter(|file| file.has_acl() || (Some(file.gid) != group && file.mode & 0o004 == 0));
             original.iter_mut().for_each(|file| file.mode &= 0o777);
 
             let mode = recorded.mode & if original.is_some() { 0o700 } else { 0o777 };
             let options = PutOptions { mode: Some(mode), ..PutOptions::default() };
-            self.node.put(self.caller, &Conditions::default(), target.name, &path, options, &mut content.reader())?;
+            self.node.files.put(
+                self.caller,
+                &Conditions::default(),
+                target.name,
+                &path,
+                options,
+                &mut content.reader(),
+            )?;
         }
 
         if let Some(original) = &original {
@@ -162,18 +174,18 @@ impl<'a> Tree<'a> {
     /// returns if `fill` fails.
     fn replace(self, source: Tree<'_>, fill: impl FnOnce() -> Result<()>) -> Result<()> {
         let Tree { node, caller, name, top } = self;
-        match (node.kind_at(source.name, source.top)?, node.kind_at(name, top)?) {
+        match (node.files.kind_at(source.name, source.top)?, node.files.kind_at(name, top)?) {
             (_, None) | (Some(FoundKind::File), Some(FoundKind::File)) => return fill(),
             _ => {}
         }
         // Outside edits must become versions under their own names.
-        let foreign = Foreign::of(node, name)?;
+        let foreign = Foreign::of(&node.files, name)?;
         self.items()?.iter().try_for_each(|item| foreign.keep_edit(&item.path).map(drop))?;
 
         let aside = self.unused_neighbour()?;
-        node.rename(caller, name, top, &aside)?;
+        node.files.rename(caller, name, top, &aside)?;
         if let Err(error) = fill() {
-            if let Err(stuck) = node.rename(caller, name, &aside, top) {
+            if let Err(stuck) = node.files.rename(caller, name, &aside, top) {
                 tracing::error!("a WebDAV request failed, and its destination stays at {name}/{aside}: {stuck}");
             }
             return Err(error);

@@ -6,16 +6,10 @@ use super::generated::{
     RemoveResponse,
 };
 use super::{MESSAGE_CONTENT, REPLY_CONTENT, status, too_large};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::Offsite;
-use crate::http::access::{Caller, Need, caller_of};
+use crate::http::access::caller_of;
 use crate::http::forward::Home;
 use crate::http::places::place;
-use crate::http::{blocking, body, content_stream};
-use crate::name::{BucketName, bucket_path};
-use crate::node::buckets::removal::Deletion;
-use crate::node::{Conditions, Node, PutOptions, Recorded, WantedMounts};
+use crate::http::{body, content_stream};
 use axum::body::Body;
 use axum::http::Method;
 use bytes::Bytes;
@@ -27,7 +21,17 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 use tonic::{Code, Request, Response, Status, Streaming};
+use wizefs_admin::lifecycle::delete::Deletion;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
 use wizefs_fs::{BucketPath, Verified};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::{Caller, Need};
+use wizefs_storage::files::PutOptions;
+use wizefs_storage::files::conditions::Conditions;
+use wizefs_storage::files::reading::Recorded;
 
 /// The message of a successful call.
 const OK: &str = "OK";
@@ -76,7 +80,7 @@ impl Service {
     /// Change a file at the home of its bucket. Returns the id of the transaction.
     async fn change(&self, caller: &Caller, origin: &str, filename: &str, change: Change) -> Result<String> {
         let (name, path) = target(origin, filename)?;
-        caller.require(&self.node, Need::WriteFiles, Some(&name))?;
+        caller.require(&self.node.access, Need::WriteFiles, Some(&name))?;
         let route = format!("/v1/buckets/{name}/files/{}", api::url::segments(path.as_bytes()));
         let (node, caller) = (Arc::clone(&self.node), caller.clone());
         // No route has an empty path, so this node refuses it.
@@ -92,13 +96,13 @@ impl Service {
                 let _place = place(&caller).await?;
                 let mut content = SyncIoBridge::new(StreamReader::new(content));
                 blocking(move || {
-                    node.put(&caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut content)
+                    node.files.put(&caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut content)
                 })
                 .await?
                 .txid
             }
             (None, Change::Remove) => {
-                blocking(move || node.remove(&caller, &Conditions::default(), &name, &path)).await?.txid
+                blocking(move || node.files.remove(&caller, &Conditions::default(), &name, &path)).await?.txid
             }
         };
         Ok(txid.unwrap_or_default())
@@ -114,8 +118,8 @@ impl Service {
         let GetRequest { filename, origin } = request.into_inner();
         let fetched = self.call(move |node| {
             let (name, path) = target(&origin, &filename)?;
-            caller.require(node, Need::ReadFiles, Some(&name))?;
-            node.get_for(&caller, &name, &path)
+            caller.require(&node.access, Need::ReadFiles, Some(&name))?;
+            node.files.get_for(&caller, &name, &path)
         });
         fetched.await
     }
@@ -134,23 +138,22 @@ impl WizeFsService for Service {
     async fn create(&self, request: Request<FilesystemRequest>) -> Reply<FilesystemResponse> {
         let create = |node: &Node, origin| {
             let request = api::Create::new(origin);
-            node.create(&request, &mut |_| ControlFlow::Continue(())).map(drop)
+            node.lifecycle.create(&request, &mut |_| ControlFlow::Continue(())).map(drop)
         };
         self.on_bucket(request, create).await
     }
 
     async fn delete(&self, request: Request<FilesystemRequest>) -> Reply<FilesystemResponse> {
-        self.on_bucket(request, |node, name| Offsite::of(node).delete_bucket(&name, Deletion::default()).map(drop))
-            .await
+        self.on_bucket(request, |node, name| node.offsite.delete_bucket(&name, Deletion::default()).map(drop)).await
     }
 
     async fn mount(&self, request: Request<FilesystemRequest>) -> Reply<FilesystemResponse> {
         let how = api::MountRequest::default();
-        self.on_bucket(request, move |node, name| WantedMounts::of(node).mount(&name, &how).map(drop)).await
+        self.on_bucket(request, move |node, name| node.mounts.mount_with_defaults(&name, &how).map(drop)).await
     }
 
     async fn unmount(&self, request: Request<FilesystemRequest>) -> Reply<FilesystemResponse> {
-        self.on_bucket(request, |node, name| node.unmount(&name, false).map(drop)).await
+        self.on_bucket(request, |node, name| node.mounts.unmount(&name, false).map(drop)).await
     }
 
     async fn put(&self, request: Request<PutRequest>) -> Reply<PutResponse> {

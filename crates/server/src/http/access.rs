@@ -1,12 +1,8 @@
 //! Gives each handler its [`Caller`], and ends the transfers of a token that has changed. Each route, rpc and WebDAV method declares its
 //! [`Need`].
 
-pub(crate) use crate::node::access::{Caller, Need};
-
-use crate::api::{Permissions, User};
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use axum::body::{Body, HttpBody};
+use axum::body::Body;
+use axum::body::HttpBody;
 use axum::extract::{FromRequestParts, Request};
 use axum::http::Extensions;
 use axum::http::request::Parts;
@@ -15,6 +11,10 @@ use futures_util::{StreamExt, stream};
 use http_body_util::{BodyStream, StreamBody};
 use std::future::ready;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{Permissions, User};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Caller;
 
 /// The caller that its listener has found for a request.
 ///
@@ -24,11 +24,14 @@ pub(crate) fn caller_of(extensions: &Extensions) -> Result<&Caller> {
     extensions.get().ok_or_else(|| Error::new(Kind::Unauthorised, "the request has no known caller"))
 }
 
-impl<S: Sync> FromRequestParts<S> for Caller {
+/// Gives a handler its caller.
+pub(crate) struct Asker(pub(crate) Caller);
+
+impl<S: Sync> FromRequestParts<S> for Asker {
     type Rejection = Error;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Caller> {
-        caller_of(&parts.extensions).cloned()
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Asker> {
+        caller_of(&parts.extensions).cloned().map(Asker)
     }
 }
 
@@ -46,7 +49,7 @@ pub(crate) fn watch_upload(node: &Node, caller: &Caller, request: Request) -> Re
 fn watched(node: &Node, caller: &Caller, body: Body) -> Body {
     let Some(user) = caller.token().cloned() else { return body };
 
-    let users = Arc::clone(node.users());
+    let users = Arc::clone(node.access.users());
     let is_valid = move || {
         // Another last day ends nothing until it has passed.
         let limits = |user: &User| Permissions { until: None, ..user.permissions.clone() };

@@ -4,15 +4,9 @@
 //! `Sec-Fetch-Site` reveal them, because a page cannot forge these; curl and programs send none, or ours. If a token is required,
 //! it must be there as well, as `Authorization: Bearer TOKEN` or as the password of `Basic`.
 
-use crate::api::{Actor, User};
-use crate::error::{Error, Kind};
-use crate::http::access::caller_of;
-use crate::http::logins::{FailedLogins, is_proxied};
-use crate::http::remote::Remote;
-use crate::node::Node;
-use crate::node::Sessions;
-use crate::node::access::{Caller, Presence};
-use crate::who::Users;
+use super::access::caller_of;
+use super::logins::{FailedLogins, is_proxied};
+use super::remote::Remote;
 use axum::extract::{FromRequestParts, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, Request as HttpRequest, StatusCode, header};
@@ -20,6 +14,12 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::{Actor, User};
+use wizefs_datadir::users::Users;
+use wizefs_node::Node;
+use wizefs_storage::access::sessions::Sessions;
+use wizefs_storage::access::{Caller, Presence};
 
 /// What clients on TCP must provide.
 #[derive(Debug, Default)]
@@ -320,7 +320,7 @@ impl Guard {
         if !asks_for_token {
             return Err(Box::new((sign_in, error).into_response()));
         }
-        let mut reply = (sign_in, super::failure(&error, StatusCode::UNAUTHORIZED)).into_response();
+        let mut reply = (sign_in, wizefs_api::response::failure(&error, StatusCode::UNAUTHORIZED)).into_response();
         // For a script of the interface, a browser would ask for a password.
         let mode = request.headers().get("sec-fetch-mode");
         if mode.is_none_or(|mode| mode == "navigate") {

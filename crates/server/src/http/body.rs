@@ -1,6 +1,5 @@
 //! Request bodies: JSON with any content type, uploads as a stream that worker threads read, and limits for slow clients.
 
-use crate::error::{Error, Kind, Result};
 use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, FromRequestParts, Query, Request};
 use axum::http::request::Parts;
@@ -15,6 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 use tokio_util::io::{StreamReader, SyncIoBridge};
+use wizefs_api::error::{Error, Kind, Result};
 
 /// The minimum speed of a body: a client that sends very slowly would occupy a place for nothing.
 #[derive(Clone, Copy)]
@@ -128,14 +128,14 @@ impl Upload {
 
     /// Read the body to its end, for a request that is refused anyway.
     pub(crate) async fn refuse<T: Send + 'static>(self, error: Error) -> Result<T> {
-        super::blocking(move || self.settle(Err(error))).await
+        wizefs_runner::blocking::blocking(move || self.settle(Err(error))).await
     }
 
     /// The same, with a specific status.
     pub(crate) async fn refuse_as(self, (error, status): (Error, StatusCode)) -> Response {
         match self.refuse::<std::convert::Infallible>(error).await {
             Ok(never) => match never {},
-            Err(error) => super::failure(&error, status),
+            Err(error) => wizefs_api::response::failure(&error, status),
         }
     }
 

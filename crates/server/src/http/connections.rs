@@ -2,13 +2,14 @@
 //!
 //! They are accepted while there is room. When the node stops, requests in progress are completed.
 
-use crate::http::remote::{Process, Remote};
+use super::remote::{Process, Remote};
 use axum::Router;
 use axum::serve::Listener;
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
-use hyper::service::{Service as _, service_fn};
+use hyper::service::Service as _;
+use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;

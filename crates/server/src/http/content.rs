@@ -2,16 +2,9 @@
 //!
 //! It is read in pieces, which are checked before they are sent.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::http::blocking;
-use crate::http::content_stream::rest;
-use crate::http::hot_files::{self, KnownReply};
-use crate::http::ranges::{Wanted, wanted};
-use crate::name::BucketName;
-use crate::node::access::{Action, Caller};
-use crate::node::past::PastTree;
-use crate::node::{Node, Recorded};
+use super::content_stream::rest;
+use super::hot_files::{self, KnownReply};
+use super::ranges::{Wanted, wanted};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
@@ -19,7 +12,15 @@ use futures_util::stream::{self, StreamExt};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimePrinter;
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::{BucketPath, Piece, Pieces, Verified};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::{Action, Caller};
+use wizefs_storage::files::reading::Recorded;
+use wizefs_storage::history::PastTree;
 
 /// Prevents a file from running as a page of this node, because anybody may have written it.
 const SANDBOX: &str = "sandbox; default-src 'none'";
@@ -30,7 +31,7 @@ const UMASK: HeaderName = HeaderName::from_static("wizefs-umask");
 /// compared before the reply begins.
 ///
 /// # Errors
-/// As [`Node::recorded`] and [`Node::open_recorded`].
+/// As `Files::recorded` and `Files::open_recorded`.
 pub(crate) async fn reply(
     node: Arc<Node>,
     caller: &Caller,
@@ -42,20 +43,20 @@ pub(crate) async fn reply(
     let asked_for = hot_files::HotFile { bucket: name.clone(), path: path.clone() };
     let for_umask = check_first.then(|| (Arc::clone(&node), name.clone(), path.clone()));
     let before = asked_for.before();
-    let known = |said: &Arc<KnownReply>| node.get_at_once(&name, &path, &said.recorded);
+    let known = |said: &Arc<KnownReply>| node.files.get_at_once(&name, &path, &said.recorded);
     let (opened, recorded) = match before.as_ref().filter(|_| !caller.has_account()).and_then(known) {
         Some((recorded, content)) => (opened(headers, &recorded, content)?, recorded),
         None => {
             let (fields, caller) = (headers.clone(), caller.clone());
             let open = move || {
-                node.check_access(&caller, &name, &path, Action::Read)?;
+                node.access.check_access(&caller, &name, &path, Action::Read)?;
                 for last in [false, false, true] {
-                    let recorded = node.recorded(&name, &path)?;
+                    let recorded = node.files.recorded(&name, &path)?;
                     if asked(&fields, &recorded) == Wanted::Nothing {
                         return Ok((Opened::Nothing(StatusCode::NOT_MODIFIED), Arc::new(recorded)));
                     }
-                    let (recorded, content) = node.open_recorded(&name, &path, recorded, check_first)?;
-                    node.check_opened(&caller, &name, &path, &recorded)?;
+                    let (recorded, content) = node.files.open_recorded(&name, &path, recorded, check_first)?;
+                    node.files.check_opened(&caller, &name, &path, &recorded)?;
                     match opened(&fields, &recorded, content) {
                         // If it was written since it was opened, the ledger now has another entry.
                         Err(error) if error.kind == Kind::Damaged && !last => {}
@@ -74,7 +75,7 @@ pub(crate) async fn reply(
 
     let mut response = respond(&said.head, &recorded, opened)?;
     if let Some((node, name, path)) = for_umask {
-        let umask = blocking(move || Ok(node.umask_for_copy(&name, &path))).await?;
+        let umask = blocking(move || Ok(node.files.umask_for_copy(&name, &path))).await?;
         set(response.headers_mut(), UMASK, &umask.to_string());
     }
     Ok(response)
@@ -91,20 +92,20 @@ pub(crate) fn past_reply(
     headers: &HeaderMap,
     check_first: bool,
 ) -> Result<Response> {
-    tree.check_access(node, path, Action::Read)?;
-    let found = tree.existing(node, path)?;
-    let (recorded, about) = tree.recorded(node, path, &found)?;
+    tree.check_access(&node.history, path, Action::Read)?;
+    let found = tree.existing(&node.ledger, path)?;
+    let (recorded, about) = tree.recorded(&node.history, path, &found)?;
     let mut head = describe(&recorded);
     set(&mut head, HeaderName::from_static("wizefs-past"), &serde_json::to_string(&about).unwrap_or_default());
     for (name, value) in api::warning_fields(&about.warnings(&format!("{}/{path}", tree.name))) {
         head.append(name, value);
     }
     if check_first {
-        set(&mut head, UMASK, &node.umask_for_version(tree, &found).to_string());
+        set(&mut head, UMASK, &node.history.umask_for_version(tree, &found).to_string());
     }
 
     let mut check = if check_first { Verified::check } else { Verified::check_beginning };
-    respond(&head, &recorded, opened(headers, &recorded, tree.open_checked(node, &found, &mut check)?)?)
+    respond(&head, &recorded, opened(headers, &recorded, tree.open_checked(&node.history, &found, &mut check)?)?)
 }
 
 fn respond(head: &HeaderMap, recorded: &Recorded, opened: Opened) -> Result<Response> {
@@ -213,7 +214,7 @@ fn with_head(described: &HeaderMap, status: StatusCode, body: Body) -> Response 
     reply
 }
 
-/// The head fields for a file. `wizefs-stored` is the JSON of [`crate::api::Stored`].
+/// The head fields for a file. `wizefs-stored` is the JSON of [`wizefs_api::Stored`].
 fn describe(recorded: &Recorded) -> HeaderMap {
     let (stored, mut fields) = (&recorded.stored, HeaderMap::new());
     let head = &mut fields;
@@ -266,14 +267,15 @@ pub(crate) fn disposition(path: &str) -> String {
         name.chars().map(|c| if c.is_ascii_graphic() && !"\"\\%/".contains(c) || c == ' ' { c } else { '_' }).collect();
     let mut text = format!("attachment; filename=\"{plain}\"");
     if plain != name {
-        text = format!("{text}; filename*=UTF-8''{}", crate::api::url::segment(name.as_bytes()));
+        text = format!("{text}; filename*=UTF-8''{}", wizefs_api::url::segment(name.as_bytes()));
     }
     text
 }
 
 /// Several parts in one body, each with its own head. The separator is random, so that no content can contain it.
 fn several(content: Verified, parts: Vec<(u64, u64)>, size: u64, media: String) -> Result<Sent> {
-    let random = crate::random::bytes::<16>().map_err(|e| Error::io(Kind::Internal, "cannot draw a boundary", &e))?;
+    let random =
+        wizefs_api::random::bytes::<16>().map_err(|e| Error::io(Kind::Internal, "cannot draw a boundary", &e))?;
     let boundary = api::hex(&random);
     let start = format!("\r\n--{boundary}\r\nContent-Type: {media}\r\nContent-Range: bytes ");
     let head = move |(first, last): (u64, u64)| format!("{start}{first}-{last}/{size}\r\n\r\n");

@@ -1,14 +1,14 @@
 //! The content of a file as a stream of checked pieces, in memory that does not depend on its size.
 
-use crate::error::{Error, Kind, Result};
-use crate::http::blocking;
 use axum::body::Bytes;
 use futures_util::stream::{self, Stream, TryStreamExt};
 use rustix::io::Errno;
 use std::collections::VecDeque;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::JoinHandle;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::{Piece, Pieces};
+use wizefs_runner::blocking::blocking;
 
 /// After this many pieces, the others are checked in parts, on several processors.
 const FEW: usize = 8;

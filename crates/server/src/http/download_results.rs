@@ -1,16 +1,17 @@
 //! How downloads have ended. A browser does not tell a page why one has failed, so the page asks the node.
 
-use super::access::{Caller, watch};
-use crate::api::{DownloadState, V, Warned};
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::warning::Warning;
+use super::access::watch;
 use axum::body::Body;
 use axum::response::Response;
 use futures_util::TryStreamExt;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::warning::Warning;
+use wizefs_api::{self as api, DownloadState, V, Warned};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Caller;
 
 /// The number of downloads that are remembered.
 const MAX_RESULTS: usize = 256;
@@ -41,7 +42,7 @@ pub(crate) async fn track(node: &Node, caller: &Caller, id: &[u8], reply: impl F
         outcome.failure.get_or_init(|| error.clone());
         return reply;
     }
-    let warnings = crate::api::warnings_in_fields(reply.headers());
+    let warnings = api::warnings_in_fields(reply.headers());
     if !warnings.is_empty() {
         outcome.warnings.get_or_init(|| warnings);
     }

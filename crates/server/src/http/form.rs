@@ -2,7 +2,6 @@
 
 use super::body::Upload;
 use super::strict::not_understood;
-use crate::error::{Error, Kind, Result};
 use axum::body::Body;
 use axum::http::{HeaderMap, header};
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
@@ -11,11 +10,11 @@ use multer::{Field, Multipart};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use wizefs_api::error::{Error, Kind, Result};
 
 /// The field with the file, as the predecessor named it.
 const FIELD: &str = "filename";
 const HOW_TO_SEND: &str = "curl -F \"filename=@FILE\" sends a file";
-
 /// The most bytes to receive without completing a part of the form. What comes before the first part, and the heads of parts, is
 /// kept in memory until it ends.
 const HELD: usize = 1 << 20;

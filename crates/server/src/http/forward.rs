@@ -1,18 +1,10 @@
 //! Passes requests that change a bucket to the node that is its home.
 
-use super::access::{Caller, caller_of};
+use super::access::caller_of;
 use super::body::Upload;
-use super::{JSON_LIMIT, blocking, bucket_at, v0_failure};
-use crate::api::{Actor, ErrorBody, Permissions};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::copies::Copies;
-use crate::node::copies::Readers;
-use crate::peer::Undelivered;
-use crate::who;
-use axum::body::{Body, HttpBody, to_bytes};
+use super::{JSON_LIMIT, bucket_at, v0_failure};
+use axum::body::HttpBody;
+use axum::body::{Body, to_bytes};
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method, Uri, Version, header};
 use axum::middleware::Next;
@@ -25,6 +17,14 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::task::Poll;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{Actor, ErrorBody, Permissions};
+use wizefs_node::Node;
+use wizefs_peer::Undelivered;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Caller;
+use wizefs_storage::chain::attribution;
 
 /// Fields about the connection with the client, or about the client's rights on this node.
 const OWN_FIELDS: [header::HeaderName; 8] = [
@@ -37,10 +37,8 @@ const OWN_FIELDS: [header::HeaderName; 8] = [
     header::UPGRADE,
     header::TE,
 ];
-
 /// The field that names the client of a request that is passed on: a [`Stated`] as JSON, in base64. Only the port for nodes reads it.
 const ACTOR_FIELD: &str = "wizefs-actor";
-
 /// 0.3.0 puts this before the path of a request with limits. The limits themselves are in [`ACTOR_FIELD`].
 pub(crate) const LIMITED_PREFIX: &str = "/limited";
 /// Marks the replies of a home. Without it, 0.3.0 takes a 404 for a sign that the home knows no limits.
@@ -70,7 +68,8 @@ pub(crate) fn stated_caller(headers: &HeaderMap, node: String) -> Result<Caller>
 
 /// State the caller, in place of what the client has said about itself.
 async fn name_caller(caller: Caller, headers: &mut HeaderMap) -> Result<()> {
-    let stated = blocking(move || Ok(Stated { actor: who::describe_client(caller.actor()), limits: caller.limits()? }));
+    let stated =
+        blocking(move || Ok(Stated { actor: attribution::describe_client(caller.actor()), limits: caller.limits()? }));
     let json = serde_json::to_vec(&stated.await?).map_err(malformed)?;
     headers.insert(ACTOR_FIELD, STANDARD.encode(json).parse().map_err(malformed)?);
     Ok(())
@@ -89,15 +88,15 @@ pub(crate) struct Home {
 impl Home {
     /// The home of a bucket. `None` if this node serves the request itself.
     pub(crate) async fn of(node: &Arc<Node>, caller: &Caller, bucket: &BucketName) -> Result<Option<Home>> {
-        if !Cluster::of(node).has_others() {
+        if !node.members.has_others() {
             return Ok(None);
         }
         let node = Arc::clone(node);
         let (caller, bucket) = (caller.clone(), bucket.clone());
         blocking(move || {
-            let home = Cluster::of(&node).home_elsewhere(&bucket)?;
+            let home = node.catalog.home_elsewhere(&bucket)?;
             if home.is_some() {
-                Cluster::of(&node).expect_home(&Copies::of(&node).known(&bucket)?)?;
+                node.cluster.expect_home(&node.readers.known(&bucket)?)?;
             }
             Ok(home.map(|(number, name)| Home { node, caller, bucket, number, name }))
         })
@@ -112,7 +111,7 @@ impl Home {
         remove_own(request.headers_mut());
         name_caller(self.caller.clone(), request.headers_mut()).await?;
         let only_reads = request.method().is_safe();
-        let reply = Cluster::of(&self.node).links().forward(self.number, request).await;
+        let reply = self.node.agreement.links().forward(self.number, request).await;
         let mut reply = match reply {
             Ok(reply) => reply.map(Body::new),
             Err(Undelivered::NotSent(error)) if error.kind != Kind::Unreachable => return Err(error),
@@ -124,7 +123,7 @@ impl Home {
         remove_own(reply.headers_mut());
         if reply.status().is_success() {
             // The client may read the file here next. The change is made, whatever happens to the copy.
-            if let Err(error) = blocking(move || Copies::of(&self.node).expect_update(&self.bucket)).await {
+            if let Err(error) = blocking(move || self.node.local_copies.expect_update(&self.bucket)).await {
                 tracing::debug!(%error, "the copy does not have a change yet");
             }
         }
@@ -193,16 +192,16 @@ pub(crate) enum Sender {
 pub(crate) struct Forwarder(pub(crate) u64);
 
 async fn admit_peer(node: &Arc<Node>, name: &BucketName, forwarder: Option<Forwarder>, is_restore: bool) -> Result<()> {
-    node.refuse_private(name)?;
+    node.catalog.refuse_private(name)?;
     // The route itself reports an unknown bucket.
-    let Some(bucket) = node.ledger().bucket_named(name.as_str())? else {
+    let Some(bucket) = node.ledger.bucket_named(name.as_str())? else {
         return Ok(());
     };
     let node = Arc::clone(node);
     let number = forwarder.map_or(0, |forwarder| forwarder.0);
     blocking(move || {
-        Readers::of(&node).expect_reader(&bucket.id, number)?;
-        if is_restore { Readers::of(&node).expect_whole_past(&bucket, number) } else { Ok(()) }
+        node.readers.expect_reader(&bucket.id, number)?;
+        if is_restore { node.readers.expect_whole_past(&bucket, number) } else { Ok(()) }
     })
     .await
 }
@@ -215,7 +214,7 @@ pub(crate) async fn at_home<F: Future<Output = Response>>(
     request: Request,
     here: impl FnOnce(Request) -> F,
 ) -> Result<Response> {
-    let is_restore = request.method() == Method::POST && crate::http::segment(request.uri(), 3) == b"restore";
+    let is_restore = request.method() == Method::POST && super::segment(request.uri(), 3) == b"restore";
     let caller = caller_of(request.extensions())?.clone();
     let home = match sender {
         Sender::Client => Home::of(node, &caller, bucket).await,

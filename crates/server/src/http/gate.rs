@@ -1,17 +1,18 @@
 //! Checks the [`Need`] of a route before its handler runs.
 
-use super::access::{Need, caller_of};
+use super::access::caller_of;
 use super::body::Upload;
 use super::handler::{BoxedHandler, NodeHandler};
 use super::{bucket_at, v0_failure};
-use crate::error::{Error, Result};
-use crate::node::Node;
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::{IntoResponse, Response};
 use futures_util::future::BoxFuture;
 use std::convert::Infallible;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Result};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
 
 #[derive(Clone, Copy)]
 pub(super) struct Gate {
@@ -40,7 +41,7 @@ impl Gate {
     pub(super) fn check(self, node: &Node, request: &Request) -> Result<()> {
         // A name that is not valid needs access to all buckets. Such a client gets the route's own error.
         let bucket = self.segment.and_then(|segment| bucket_at(request.uri(), segment).ok());
-        caller_of(request.extensions())?.require(node, self.need, bucket.as_ref())
+        caller_of(request.extensions())?.require(&node.access, self.need, bucket.as_ref())
     }
 }
 

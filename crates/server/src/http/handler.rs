@@ -1,14 +1,14 @@
 //! Gives all handlers one type, because axum's services and futures are compiled again for each type of handler.
 
-use crate::node::Node;
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::Response;
 use axum::routing::{self, MethodRouter};
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
+use wizefs_node::Node;
 
-type Reply = BoxFuture<'static, Response>;
+pub(crate) type Reply = BoxFuture<'static, Response>;
 
 /// An async function whose parameters are extractors.
 pub(crate) trait NodeHandler<T>: Handler<T, Arc<Node>, Future = Reply> {}

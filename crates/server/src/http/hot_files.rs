@@ -3,14 +3,15 @@
 //! Their content is still in the kernel's cache. So the thread that serves the connection reads them itself, because waking
 //! another one takes longer.
 
-use crate::name::BucketName;
-use crate::node::Recorded;
 use axum::http::HeaderMap;
 use parking_lot::Mutex;
-use std::hash::{BuildHasher, RandomState};
+use std::hash::BuildHasher;
+use std::hash::RandomState;
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
+use wizefs_api::name::BucketName;
 use wizefs_fs::BucketPath;
+use wizefs_storage::files::reading::Recorded;
 
 /// How long a file counts as recently served.
 const MOMENTS: Duration = Duration::from_secs(10);

@@ -1,11 +1,11 @@
 //! Where a request comes from: whether through a proxy, and what is logged if its token is refused.
 
 use super::remote::Remote;
-use crate::clock::MINUTE;
 use axum::http::{Request, Version, header};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Instant;
+use wizefs_api::clock::MINUTE;
 
 const PROXY_FIELDS: [&str; 6] =
     ["x-forwarded-for", "x-real-ip", "forwarded", "x-forwarded-host", "x-forwarded-proto", "via"];

@@ -1,11 +1,11 @@
 //! Downloads that a browser may fetch once and without a token, because it cannot send one with them.
 
-use super::access::Caller;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::random;
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::random;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Caller;
 
 /// How long the address of a download works.
 const LIFETIME: Duration = Duration::from_secs(60);
@@ -46,7 +46,7 @@ impl<T> Offers<T> {
         let hash = blake3::hash(id);
         let found = self.0.lock().extract_if(.., |offer| offer.id == hash).next();
         found
-            .filter(|offer| offer.made.elapsed() < LIFETIME && !node.sessions().is_void(offer.made))
+            .filter(|offer| offer.made.elapsed() < LIFETIME && !node.access.sessions().is_void(offer.made))
             .map(|offer| (offer.download, offer.caller))
             .ok_or_else(|| {
                 Error::new(Kind::NotFound, "this address works once, and only for a minute")

@@ -3,15 +3,11 @@
 //! One declaration is both the route and its entry in the document, so that every route is documented. It also says
 //! which requests the route understands; `strict.rs` refuses the others.
 
-use super::access::Need;
 use super::forward::{Sender, route_at_home};
 use super::gate::{Gate, bucket_segment, refuse};
 use super::handler::{BoxedHandler, NodeHandler};
 use super::strict::{Accepted, AcceptedBody, JsonSchema};
 use super::v0_failure::{self, Failed};
-use crate::api::ErrorBody;
-use crate::node::Node;
-use crate::warning::Warning;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::middleware::from_fn;
@@ -25,12 +21,16 @@ use utoipa::openapi::schema::{ComponentsBuilder, ObjectBuilder, Schema, SchemaFo
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{Content, InfoBuilder, KnownFormat, OpenApi, RefOr, Required, ResponseBuilder};
 use utoipa::{IntoParams, ToSchema};
+use wizefs_api::ErrorBody;
+use wizefs_api::warning::Warning;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
 
 /// The name of the token scheme in the document.
 const TOKEN: &str = "token";
 const JSON: &str = "application/json";
 const BYTES: &str = "application/octet-stream";
-/// The rule of [`crate::name::BucketName`].
+/// The rule of [`wizefs_api::name::BucketName`].
 const BUCKET_NAME: &str = "^[A-Za-z0-9_][A-Za-z0-9._-]*$";
 
 type Schemas = Vec<(String, RefOr<Schema>)>;

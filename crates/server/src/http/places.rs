@@ -1,13 +1,13 @@
 //! The places of uploads. Each needs a worker thread, so there are few, and no client gets all of them.
 
-use crate::error::{Error, Kind, Result};
-use crate::node::access::Caller;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_storage::access::Caller;
 
 /// The most uploads of one client at once.
 const SHARE: usize = 64;

@@ -1,11 +1,11 @@
 //! `Range` and the conditions of a request (RFC 9110), as far as files need them.
 
-use crate::node::Conditions;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use headers::{Header, Range};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 use std::ops::Bound;
+use wizefs_storage::files::conditions::Conditions;
 
 /// The most parts in a reply. With more, the whole file is sent.
 const MOST_PARTS: usize = 32;

@@ -1,10 +1,10 @@
 //! The user at the other end of a connection from this machine, as the kernel knows it.
 
-use crate::api::Actor;
-use crate::node::access::{Caller, Presence};
-use crate::socket_owner::{Socket, socket_at};
 use std::net::SocketAddr;
 use std::sync::OnceLock;
+use wizefs_api::Actor;
+use wizefs_datadir::socket_owner::{Socket, socket_at};
+use wizefs_storage::access::{Caller, Presence};
 
 /// The process at the other end of `node.sock`.
 #[derive(Debug, Clone, Copy)]

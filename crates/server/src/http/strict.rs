@@ -6,15 +6,16 @@
 use super::body::Sent;
 use super::gate::refuse;
 use super::handler::BoxedHandler;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use axum::body::{Body, HttpBody};
+use axum::body::Body;
+use axum::body::HttpBody;
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::Response;
 use futures_util::future::BoxFuture;
 use serde_json::Value;
 use std::sync::{Arc, LazyLock};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_node::Node;
 
 /// What a route takes besides its path.
 #[derive(Default)]
@@ -147,8 +148,8 @@ impl Handler<(), Arc<Node>> for Strict {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api;
     use crate::http::openapi::json_schema;
+    use wizefs_api as api;
 
     fn refusal<T: utoipa::ToSchema>(json: &str) -> Option<String> {
         let body = AcceptedBody::Json(LazyLock::new(json_schema::<T>));

@@ -1,11 +1,11 @@
 //! Failures in the form of the predecessor's storage routes.
 
-use super::json;
-use crate::error::Error;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use utoipa::ToSchema;
+use wizefs_api::error::Error;
+use wizefs_api::response::json;
 
 /// The reply after a failure.
 #[derive(Serialize, ToSchema)]

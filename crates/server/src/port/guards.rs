@@ -1,18 +1,17 @@
 //! Who may use a route of the port. The guards decide before the body of a request is read.
 
-use crate::error::{Error, Kind, Result};
-use crate::http::{blocking, segment};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::copies::Readers;
-use crate::peer::VOTES_ROUTE;
+use crate::http::segment;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::{BucketId, Hash};
+use wizefs_node::Node;
+use wizefs_peer::VOTES_ROUTE;
+use wizefs_runner::blocking::blocking;
 
 /// The machine that sent a request.
 #[derive(Debug, Clone, Copy)]
@@ -27,18 +26,17 @@ impl Caller {
     /// Get its number, if it is one of the chain's nodes, and only one copy of it runs.
     pub(super) fn number(&self, node: &Node) -> Result<u64> {
         let number = self.known(node)?;
-        Cluster::of(node).links().expect_single(number).map(|()| number)
+        node.agreement.links().expect_single(number).map(|()| number)
     }
 
     /// As [`Caller::number`], and a master keeps its number until it has no vote any more.
     pub(super) fn number_as_master(&self, node: &Node) -> Result<u64> {
-        let cluster = Cluster::of(node);
-        let mut last_master = cluster.links().last_master.lock();
+        let mut last_master = node.agreement.links().last_master.lock();
         if self.known(node).is_ok() {
             return self.number(node).inspect(|number| *last_master = Some((self.key, *number)));
         }
         let is_in_office = |number: u64| {
-            cluster
+            node.agreement
                 .running_consensus()
                 .is_some_and(|raft| raft.voters().contains(&number) && raft.master() == Some(number))
         };
@@ -49,7 +47,7 @@ impl Caller {
     }
 
     pub(super) fn known(&self, node: &Node) -> Result<u64> {
-        let nodes = node.ledger().nodes();
+        let nodes = node.ledger.nodes();
         let known =
             nodes.and_then(|nodes| nodes.list.iter().find(|known| known.peer_key == self.key).map(|n| n.number));
         known.ok_or_else(|| Error::new(Kind::Unauthorised, "this key is not on the chain").without_hint())
@@ -57,8 +55,8 @@ impl Caller {
 
     /// Among strangers, refuse all but the home of a bucket.
     pub(super) fn expect_home(&self, node: &Node, bucket: &BucketId) -> Result<()> {
-        let Some(nodes) = node.ledger().nodes().filter(|_| node.ledger().has_strangers()) else { return Ok(()) };
-        let bucket = node.ledger().bucket(bucket)?;
+        let Some(nodes) = node.ledger.nodes().filter(|_| node.ledger.has_strangers()) else { return Ok(()) };
+        let bucket = node.ledger.bucket(bucket)?;
         let is_home = bucket.and_then(|it| nodes.of(&it.record.owner)).is_some_and(|home| home.peer_key == self.key);
         if is_home { Ok(()) } else { Err(Error::new(Kind::Unauthorised, "only the home of a bucket asks for that")) }
     }
@@ -68,7 +66,7 @@ pub(super) fn hash_in(text: &str) -> Result<Hash> {
     text.parse().map_err(|_| Error::new(Kind::Usage, "an id has 64 hexadecimal digits"))
 }
 
-type Shared = State<Arc<Node>>;
+pub(super) type Shared = State<Arc<Node>>;
 
 /// Let the master pass, also if it has just left the chain. It may have the only vote, and must pass that on.
 pub(super) async fn member_or_master(
@@ -91,15 +89,14 @@ pub(super) async fn member_or_master(
 /// An unknown caller may have joined the chain after the last block that this node has.
 async fn note_unknown(node: &Node, caller: Caller, request: Request) {
     const MAX_GREETING: usize = 64 << 10;
-    let cluster = Cluster::of(node);
-    cluster.look_for_blocks();
+    node.cluster.look_for_blocks();
     if request.uri().path() == "/peer/version"
-        && cluster.is_left_behind()
+        && node.cluster.is_left_behind()
         && let Ok(Ok(body)) =
             tokio::time::timeout(super::PATIENCE, axum::body::to_bytes(request.into_body(), MAX_GREETING)).await
         && let Ok(version) = serde_json::from_slice(&body)
     {
-        cluster.links().note_successor(caller.key, caller.from.ip(), &version);
+        node.agreement.links().note_successor(caller.key, caller.from.ip(), &version);
     }
 }
 
@@ -117,10 +114,10 @@ pub(super) async fn member(
             return Err(error);
         }
     };
-    if !node.ledger().is_staked() || request.uri().path() == VOTES_ROUTE {
+    if !node.ledger.is_staked() || request.uri().path() == VOTES_ROUTE {
         return Ok(next.run(request).await);
     }
-    let turn = Cluster::of(&node).links().wait_for_turn(number).await;
+    let turn = node.agreement.links().wait_for_turn(number).await;
     // A request that is cancelled keeps its turn until its work has ended.
     let served = tokio::spawn(async move { (next.run(request).await, turn).0 });
     served.await.map_err(|e| Error::new(Kind::Internal, format!("it ended early: {e}")))
@@ -139,7 +136,7 @@ pub(super) async fn single(
 
 /// Close a route under stake, because it trusts the caller.
 pub(super) async fn without_stake(State(node): Shared, request: Request, next: Next) -> Result<Response> {
-    if node.ledger().is_staked() {
+    if node.ledger.is_staked() {
         return Err(Error::new(Kind::Unauthorised, "under stake, no machine does that for another one").without_hint());
     }
     Ok(next.run(request).await)
@@ -153,8 +150,8 @@ pub(super) async fn reader(
     next: Next,
 ) -> Result<Response> {
     let bucket = hash_in(&String::from_utf8_lossy(&segment(request.uri(), 2)))?;
-    if Readers::of(&node).is_private(&bucket)? {
-        blocking(move || Readers::of(&node).expect_reader(&bucket, caller.number(&node)?)).await?;
+    if node.readers.is_private(&bucket)? {
+        blocking(move || node.readers.expect_reader(&bucket, caller.number(&node)?)).await?;
     }
     Ok(next.run(request).await)
 }
@@ -166,7 +163,7 @@ pub(super) async fn reader_or_trusted(
     request: Request,
     next: Next,
 ) -> Result<Response> {
-    if node.ledger().has_strangers() {
+    if node.ledger.has_strangers() {
         return reader(State(node), caller, request, next).await;
     }
     Ok(next.run(request).await)

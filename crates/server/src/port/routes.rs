@@ -1,19 +1,10 @@
 //! The requests of other nodes. A node is identified by the key that TLS has verified.
 
 use super::guards::{self, Caller, hash_in};
-use crate::error::{Error, Kind, Result};
 use crate::http::forward::{LIMITED_PREFIX, LIMITS_FIELD};
 use crate::http::handler::{get, post};
-use crate::http::{blocking, rest_of, segment};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::cluster::roles::Roles;
-use crate::node::copies::Copies;
-use crate::node::versions::Versions;
-use crate::peer::BULK_QUERY;
-use crate::peer::Traffic;
-use crate::peer::copying::{Outline, decode, encode};
-use crate::peer::{Admitted, Asking, PART_BYTES, PROTOCOL, Part, VOTES_ROUTE, Version, Wanted};
+use crate::http::{rest_of, segment};
+use crate::rest::RouteState;
 use crate::rest::home_router;
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
@@ -30,9 +21,14 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tower::ServiceExt;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_cluster::{Message, PeerError, blocks_after, unpack_lane};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Hash, TreePath};
+use wizefs_node::Node;
+use wizefs_peer::copying::{Outline, decode, encode};
+use wizefs_peer::{Admitted, Asking, BULK_QUERY, PART_BYTES, PROTOCOL, Part, Traffic, VOTES_ROUTE, Version, Wanted};
+use wizefs_runner::blocking::blocking;
 
 /// Maximum size of a request from another node, in bytes. The largest ones contain a block.
 const MOST: usize = 32 << 20;
@@ -47,7 +43,7 @@ const MOST_HASHES: usize = 500;
 /// Maximum number of pieces of the chain that wait for the network.
 const AHEAD: usize = 4;
 
-pub(super) fn router(node: Arc<Node>) -> Router {
+pub(super) fn router(node: Arc<Node>, state: Arc<RouteState>) -> Router {
     // Most connections pass no request on, and need no such routes.
     let home = Arc::new(OnceLock::new());
     let without_stake = Router::new()
@@ -69,7 +65,7 @@ pub(super) fn router(node: Arc<Node>) -> Router {
         .route(
             "/peer/home/{*rest}",
             any(move |State(node): Shared, Extension(caller): Extension<Caller>, request| {
-                at_home(node, caller, Arc::clone(&home), request)
+                at_home(node, Arc::clone(&state), caller, Arc::clone(&home), request)
             }),
         )
         .route_layer(from_fn_with_state(Arc::clone(&node), guards::without_stake));
@@ -116,11 +112,11 @@ type Shared = State<Arc<Node>>;
 
 async fn version(State(node): Shared, Extension(caller): Extension<Caller>, Json(theirs): Json<Version>) -> Response {
     let met = caller.known(&node).and_then(|number| {
-        let links = Cluster::of(&node).links();
+        let links = node.agreement.links();
         // The node listens on this port, at the address from which it connects.
         let address = (theirs.port != 0).then(|| SocketAddr::new(caller.from.ip(), theirs.port));
         links.meet(number, address, &theirs)?;
-        Cluster::of(&node).running_consensus().inspect(|consensus| consensus.note_greeting(number));
+        node.agreement.running_consensus().inspect(|consensus| consensus.note_greeting(number));
         Ok(Json(links.version(number)))
     });
     met.into_response()
@@ -129,10 +125,10 @@ async fn version(State(node): Shared, Extension(caller): Extension<Caller>, Json
 /// Take the packets of the voting by stake, until their sender ends, or is no node any more.
 async fn votes(State(node): Shared, Extension(caller): Extension<Caller>, uri: Uri, body: Body) -> Result<()> {
     let traffic = if uri.query() == Some(BULK_QUERY) { Traffic::Files } else { Traffic::Messages };
-    let (number, cluster) = (caller.number(&node)?, Cluster::of(&node));
-    let Some(voting) = cluster.voting() else {
+    let number = caller.number(&node)?;
+    let Some(voting) = node.agreement.voting() else {
         // This node may have missed the switch.
-        cluster.look_for_blocks();
+        node.cluster.look_for_blocks();
         return Err(Error::new(Kind::Stopping, "this node does not vote at the moment"));
     };
     let has_left = async {
@@ -142,7 +138,7 @@ async fn votes(State(node): Shared, Extension(caller): Extension<Caller>, uri: U
         tokio::time::sleep(FAREWELL).await;
     };
     tokio::select! {
-        () = voting.receive(number, traffic, body, || cluster.links().expect_single(number).is_ok()) => Ok(()),
+        () = voting.receive(number, traffic, body, || node.agreement.links().expect_single(number).is_ok()) => Ok(()),
         () = has_left => Ok(()),
     }
 }
@@ -183,56 +179,50 @@ async fn mine(State(node): Shared, Extension(caller): Extension<Caller>, Query(a
 }
 
 async fn copied(State(node): Shared, Path(bucket): Path<String>) -> Response {
-    blocking(move || Copies::of(&node).copied_or_kept(&hash_in(&bucket)?)).await.map(Json).into_response()
+    blocking(move || node.copier.copied_or_kept(&hash_in(&bucket)?)).await.map(Json).into_response()
 }
 
 async fn lacking(State(node): Shared, Path((bucket, contents_only)): Path<(String, bool)>) -> Response {
-    let found = blocking(move || encode(&Copies::of(&node).own_lacking(&hash_in(&bucket)?, contents_only)?));
+    let found = blocking(move || encode(&node.holders.own_lacking(&hash_in(&bucket)?, contents_only)?));
     found.await.into_response()
 }
 
 async fn keeping(State(node): Shared, Path(bucket): Path<String>) -> Response {
-    blocking(move || encode(&Versions::of(&node).keeping(&hash_in(&bucket)?)?)).await.into_response()
+    blocking(move || encode(&node.versions.keeping(&hash_in(&bucket)?)?)).await.into_response()
 }
 
 async fn copy(State(node): Shared, Path(bucket): Path<String>) -> Response {
-    blocking(move || Copies::of(&node).keep_copy(&hash_in(&bucket)?)).await.into_response()
+    blocking(move || node.local_copies.keep_copy(&hash_in(&bucket)?)).await.into_response()
 }
 
 async fn copies(State(node): Shared) -> Response {
-    blocking(move || Copies::of(&node).own_copies()).await.map(Json).into_response()
+    blocking(move || node.holders.own_copies()).await.map(Json).into_response()
 }
 
 async fn cosign(State(node): Shared, note: String) -> Response {
-    blocking(move || Cluster::of(&node).cosign(&note)).await.into_response()
+    blocking(move || node.agreement.cosign(&note)).await.into_response()
 }
 
 async fn leave(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
     let left = blocking(move || {
         let number = caller.number(&node)?;
-        let nodes = node.ledger().nodes().unwrap_or_default();
+        let nodes = node.ledger.nodes().unwrap_or_default();
         // The caller has checked what it leaves behind.
-        nodes.get(number).map_or(Ok(()), |own| Cluster::of(&node).unlist(own.name.as_str()).map(drop))
+        nodes.get(number).map_or(Ok(()), |own| node.cluster.unlist(own.name.as_str()).map(drop))
     });
     left.await.into_response()
 }
 
 async fn stranded(State(node): Shared) -> Response {
-    blocking(move || Copies::of(&node).withdrawing(None, || Roles::of(&node).stranded_here()))
-        .await
-        .map(Json)
-        .into_response()
+    blocking(move || node.holders.withdrawing(None, || node.roles.stranded_here())).await.map(Json).into_response()
 }
 
 async fn renumber(State(node): Shared, Extension(caller): Extension<Caller>) -> Response {
-    blocking(move || Cluster::of(&node).renumber(caller.number(&node)?)).await.into_response()
+    blocking(move || node.cluster.renumber(caller.number(&node)?)).await.into_response()
 }
 
 async fn progress(State(node): Shared) -> Response {
-    let progress = blocking(move || {
-        let cluster = Cluster::of(&node);
-        cluster.links().own_progress(cluster.own_number().unwrap_or_default())
-    });
+    let progress = blocking(move || node.agreement.links().own_progress(node.members.own_number().unwrap_or_default()));
     progress.await.map(Json).into_response()
 }
 
@@ -274,19 +264,19 @@ struct After {
 
 async fn blocks(State(node): Shared, Query(query): Query<After>) -> Response {
     // This also works while this node does not take part in sealing.
-    let blocks = blocking(move || blocks_after(node.ledger(), query.after).map_err(Error::from));
+    let blocks = blocking(move || blocks_after(&node.ledger, query.after).map_err(Error::from));
     blocks.await.into_response()
 }
 
 async fn final_blocks(State(node): Shared, Query(query): Query<After>) -> Response {
-    blocking(move || encode(&Cluster::of(&node).links().final_blocks(query.after)?)).await.into_response()
+    blocking(move || encode(&node.agreement.links().final_blocks(query.after)?)).await.into_response()
 }
 
 /// List the hashes of the blocks above a height.
 async fn inventory(State(node): Shared, Query(query): Query<After>) -> Response {
     let hashes = blocking(move || {
-        let heights = (query.after.saturating_add(1)..=node.ledger().tip().header.height).take(MOST_HASHES);
-        let blocks = heights.filter_map(|height| node.ledger().block(height).transpose());
+        let heights = (query.after.saturating_add(1)..=node.ledger.tip().header.height).take(MOST_HASHES);
+        let blocks = heights.filter_map(|height| node.ledger.block(height).transpose());
         blocks.map(|block| Ok(block?.hash().to_string())).collect::<Result<Vec<_>>>()
     });
     hashes.await.map(Json).into_response()
@@ -295,7 +285,7 @@ async fn inventory(State(node): Shared, Query(query): Query<After>) -> Response 
 /// Send a final transaction.
 async fn transaction(State(node): Shared, Path(id): Path<String>) -> Response {
     let found = blocking(move || {
-        let logged = node.ledger().transaction(&hash_in(&id)?)?;
+        let logged = node.ledger.transaction(&hash_in(&id)?)?;
         let found = logged.filter(|logged| logged.block.is_some()).and_then(|logged| logged.transaction);
         found.map(|found| found.to_bytes()).ok_or_else(|| Error::new(Kind::NotFound, "there is no such transaction"))
     });
@@ -315,7 +305,7 @@ async fn content(
         if first > last || last >= size || last - first >= PART_BYTES {
             return Err(Error::new(Kind::Usage, "not a part of this file"));
         }
-        Copies::of(&node).with_content(caller.known(&node)?, &bucket, &path, Wanted { size, blake3 }, |content| {
+        node.holders.with_content(caller.known(&node)?, &bucket, &path, Wanted { size, blake3 }, |content| {
             content.slice(first, last)
         })
     });
@@ -345,7 +335,8 @@ async fn outline(
     let made = blocking(move || {
         let (bucket, path) = file_in(&uri)?;
         encode(
-            &Copies::of(&node)
+            &node
+                .holders
                 .with_content(caller.known(&node)?, &bucket, &path, wanted, |content| Outline::of(content, hashes))?,
         )
     });
@@ -354,7 +345,7 @@ async fn outline(
 
 async fn metadata(State(node): Shared, Path(bucket): Path<String>, paths: Bytes) -> Response {
     let found =
-        blocking(move || encode(&Copies::of(&node).metadata(&hash_in(&bucket)?, &decode::<Vec<TreePath>>(&paths)?)?));
+        blocking(move || encode(&node.holders.metadata(&hash_in(&bucket)?, &decode::<Vec<TreePath>>(&paths)?)?));
     found.await.into_response()
 }
 
@@ -365,24 +356,30 @@ async fn compare(
 ) -> Response {
     let compared = hash_in(&bucket).and_then(|bucket| {
         caller.expect_home(&node, &bucket)?;
-        encode(&Copies::of(&node).compare(&bucket, number))
+        encode(&node.copier.compare(&bucket, number))
     });
     compared.into_response()
 }
 
 /// Serve a client of another node, because this node is the home of the bucket.
-async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, mut request: Request) -> Response {
+async fn at_home(
+    node: Arc<Node>,
+    state: Arc<RouteState>,
+    caller: Caller,
+    home: Arc<OnceLock<Router>>,
+    mut request: Request,
+) -> Response {
     let number = match caller.number(&node) {
         Ok(number) => number,
         Err(error) => return error.into_response(),
     };
-    if node.ledger().has_strangers() {
+    if node.ledger.has_strangers() {
         return Error::new(Kind::Unauthorised, "no machine of this chain does that for another one")
             .without_hint()
             .into_response();
     }
     request.extensions_mut().insert(crate::http::forward::Forwarder(number));
-    let sender = node.ledger().nodes().and_then(|nodes| nodes.list.into_iter().find(|known| known.number == number));
+    let sender = node.ledger.nodes().and_then(|nodes| nodes.list.into_iter().find(|known| known.number == number));
     let sender = sender.map(|it| it.name.to_string()).unwrap_or_default();
     let client = match crate::http::forward::stated_caller(request.headers(), sender) {
         Ok(client) => client,
@@ -394,7 +391,7 @@ async fn at_home(node: Arc<Node>, caller: Caller, home: Arc<OnceLock<Router>>, m
         None => return Error::new(Kind::Usage, "the address of the request is malformed").into_response(),
     }
     request.extensions_mut().insert(client.clone());
-    let served = home.get_or_init(|| home_router(&node)).clone().oneshot(request);
+    let served = home.get_or_init(|| home_router(&node, &state)).clone().oneshot(request);
     match client.attributing(served).await {
         Ok(reply) => ([(LIMITS_FIELD, "1")], reply).into_response(),
         Err(never) => match never {},
@@ -408,10 +405,10 @@ async fn answer(node: &Arc<Node>, caller: Caller, message: Message) -> Response 
         Ok(number) => number,
         Err(error) => return error.into_response(),
     };
-    if let Err(error) = Cluster::of(node).links().expect_voice(&message) {
+    if let Err(error) = node.agreement.links().expect_voice(&message) {
         return error.into_response();
     }
-    let Some(cluster) = Cluster::of(node).running_consensus() else {
+    let Some(cluster) = node.agreement.running_consensus() else {
         return Error::new(Kind::Stopping, "this node does not take part at the moment").into_response();
     };
     match cluster.answer(number, message).await {
@@ -428,7 +425,7 @@ async fn join(State(node): Shared, Extension(caller): Extension<Caller>, Json(as
                 format!("this machine has wizefs {}, the other one {}", env!("CARGO_PKG_VERSION"), asking.program);
             return Err(Error::new(Kind::Refused, text).hint("install the same version on both"));
         }
-        Cluster::of(&node).admit(&asking, &caller.key)
+        node.cluster.admit(&asking, &caller.key)
     });
     judged.await.map(Json).into_response()
 }
@@ -437,7 +434,7 @@ async fn join(State(node): Shared, Extension(caller): Extension<Caller>, Json(as
 async fn chain(State(node): Shared, Extension(caller): Extension<Caller>, Json(asking): Json<Asking>) -> Response {
     let admitted = {
         let node = Arc::clone(&node);
-        blocking(move || Cluster::of(&node).admit(&asking, &caller.key)).await
+        blocking(move || node.cluster.admit(&asking, &caller.key)).await
     };
     if let Err(error) = admitted {
         return error.into_response();
@@ -449,7 +446,7 @@ async fn chain(State(node): Shared, Extension(caller): Extension<Caller>, Json(a
             sender.blocking_send([&length[..], &piece].concat().into()).is_ok()
         };
         let mut is_heard = true;
-        let exported = node.ledger().export(&mut |piece| {
+        let exported = node.ledger.export(&mut |piece| {
             is_heard = send(piece);
             if is_heard { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
@@ -469,8 +466,8 @@ async fn chain(State(node): Shared, Extension(caller): Extension<Caller>, Json(a
 /// Make a machine a node, after it has received the chain.
 async fn joined(State(node): Shared, Extension(caller): Extension<Caller>, Json(asking): Json<Asking>) -> Response {
     let admitted = blocking(move || {
-        let admitted: Admitted = Cluster::of(&node).add_node(&asking, &caller.key)?;
-        Cluster::of(&node).links().found(admitted.number, SocketAddr::new(caller.from.ip(), admitted.port));
+        let admitted: Admitted = node.cluster.add_node(&asking, &caller.key)?;
+        node.agreement.links().found(admitted.number, SocketAddr::new(caller.from.ip(), admitted.port));
         Ok(admitted)
     });
     admitted.await.map(Json).into_response()

@@ -1,16 +1,15 @@
 //! The requests with which versions and their settings move between the machines that may have a bucket.
 
 use super::guards::{Caller, hash_in};
-use crate::error::Result;
-use crate::http::blocking;
 use crate::http::handler::post;
-use crate::node::Node;
-use crate::node::copies::Copies;
-use crate::peer::copying::{Item, decode, encode};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, State};
 use axum::{Extension, Router};
 use std::sync::Arc;
+use wizefs_api::error::Result;
+use wizefs_node::Node;
+use wizefs_peer::copying::{Item, decode, encode};
+use wizefs_runner::blocking::blocking;
 
 /// Maximum size of a list of versions, in bytes.
 const MAX_LIST: usize = 5 << 20;
@@ -30,7 +29,7 @@ pub(super) fn settings_router() -> Router<Arc<Node>> {
 }
 
 async fn holdings(State(node): Shared, Path(bucket): Path<String>, body: Bytes) -> Result<Vec<u8>> {
-    blocking(move || encode(&Copies::of(&node).own_holdings(&hash_in(&bucket)?, &decode::<Vec<Item>>(&body)?)?)).await
+    blocking(move || encode(&node.holders.own_holdings(&hash_in(&bucket)?, &decode::<Vec<Item>>(&body)?)?)).await
 }
 
 async fn settings(
@@ -39,7 +38,7 @@ async fn settings(
     Path(bucket): Path<String>,
     body: Bytes,
 ) -> Result<()> {
-    blocking(move || Copies::of(&node).take_settings(&hash_in(&bucket)?, caller.known(&node)?, decode(&body)?)).await
+    blocking(move || node.holders.take_settings(&hash_in(&bucket)?, caller.known(&node)?, decode(&body)?)).await
 }
 
 async fn marks(
@@ -48,10 +47,9 @@ async fn marks(
     Path(bucket): Path<String>,
     body: Bytes,
 ) -> Result<()> {
-    blocking(move || Copies::of(&node).take_marks(&hash_in(&bucket)?, caller.known(&node)?, &decode::<Vec<_>>(&body)?))
-        .await
+    blocking(move || node.holders.take_marks(&hash_in(&bucket)?, caller.known(&node)?, &decode::<Vec<_>>(&body)?)).await
 }
 
 async fn fetch(State(node): Shared, Path((bucket, begin)): Path<(String, bool)>) -> Result<Vec<u8>> {
-    encode(&Copies::of(&node).fetches_versions(&hash_in(&bucket)?, begin))
+    encode(&node.downloads.fetches_versions(&hash_in(&bucket)?, begin))
 }

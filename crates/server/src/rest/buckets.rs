@@ -1,29 +1,26 @@
 //! `/v1` routes about buckets and the node.
 
 use super::visible;
-use crate::api;
-use crate::api::lines;
-use crate::error::{Error, Kind, Result, listed};
-use crate::features::health::Health;
-use crate::features::offsite::{ErasedIn, Offsite};
-use crate::features::ui::Ui;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, warn_if_weak};
-use crate::name::BucketName;
-use crate::node::buckets::removal::Deletion;
-use crate::node::copies::Copies;
-use crate::node::snapshots;
-use crate::node::versions::Versions;
-use crate::node::{Node, Started, WantedMounts};
-use crate::notary::Notary;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_admin::lifecycle::delete::Deletion;
+use wizefs_admin::lifecycle::imports::Started;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, lines};
+use wizefs_backup::ErasedIn;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::{Caller, Need};
+use wizefs_storage::buckets::snapshots;
+use wizefs_storage::chain::notary::Notary;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -93,14 +90,14 @@ fn synced() -> crate::http::openapi::About {
     about("Make everything done so far final").query::<SyncQuery>().reply::<api::Synced>()
 }
 
-async fn status(State(node): State<Arc<Node>>, caller: Caller) -> Response {
-    answer(move || Ok(visible::status(&node, &caller, Health::of(&node).status(&caller)?))).await
+async fn status(State(node): State<Arc<Node>>, Asker(caller): Asker) -> Response {
+    answer(move || Ok(visible::status(&node, &caller, node.health.status(&caller)?))).await
 }
 
-async fn list(State(node): State<Arc<Node>>, caller: Caller) -> Response {
+async fn list(State(node): State<Arc<Node>>, Asker(caller): Asker) -> Response {
     answer(move || {
-        let reply = visible::buckets(&node, &caller, WantedMounts::of(&node).buckets()?);
-        let labels = Ui::of(&node).labels(reply.buckets.iter().map(|bucket| &bucket.origin));
+        let reply = visible::buckets(&node, &caller, node.mounts.bucket_list()?);
+        let labels = node.ui.labels(reply.buckets.iter().map(|bucket| &bucket.origin));
         Ok(api::Buckets { labels, ..reply })
     })
     .await
@@ -109,7 +106,7 @@ async fn list(State(node): State<Arc<Node>>, caller: Caller) -> Response {
 /// JSON lines: the progress while a directory is adopted, then the bucket. If the client disconnects, the import stops.
 async fn create(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     QueryParams(query): QueryParams<CreateQuery>,
     sent: Sent,
 ) -> Response {
@@ -117,14 +114,14 @@ async fn create(
         Ok(request) => api::Create { versions: query.versions, ..request },
         Err(error) => return error.into_response(),
     };
-    if let Err(error) = caller.require_for_paths(&node, &[&request.from, &request.passfile, &request.recovery]) {
+    if let Err(error) = caller.require_for_paths(&node.access, &[&request.from, &request.passfile, &request.recovery]) {
         return error.into_response();
     }
     let passphrase = request.passphrase.clone();
     let warned = move |line| warn_if_weak(line, passphrase.as_ref().map(api::Passphrase::bytes));
     if query.detached && request.from.is_some() {
         return answer(move || {
-            Ok(warned(match node.create_detached(request, query.mount)? {
+            Ok(warned(match node.lifecycle.create_detached(request, query.mount)? {
                 Started::Goes(progress) => api::CreateLine::Progress { progress },
                 Started::Done(created) => api::CreateLine::Created(*created),
             }))
@@ -132,11 +129,12 @@ async fn create(
         .await;
     }
     if request.from.is_none() {
-        let create = move || node.create(&request, &mut |_| std::ops::ControlFlow::Continue(()));
+        let create = move || node.lifecycle.create(&request, &mut |_| std::ops::ControlFlow::Continue(()));
         return answer(move || create().map(api::CreateLine::Created).map(warned)).await;
     }
     lines::lines(move |lines| {
-        let created = node.create(&request, &mut |progress| lines.line(&api::CreateLine::Progress { progress }))?;
+        let created =
+            node.lifecycle.create(&request, &mut |progress| lines.line(&api::CreateLine::Progress { progress }))?;
         // The bucket exists, even if nobody reads the last line.
         let _gone = lines.line(&warned(api::CreateLine::Created(created)));
         Ok(())
@@ -166,35 +164,35 @@ struct DeleteQuery {
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<DeleteQuery>) -> Response {
     let how = Deletion { unmount: query.unmount, copy: crate::http::segment(&uri, 3) == b"copy", force: query.force };
-    answer(move || Offsite::of(&node).delete_bucket(&bucket_at(&uri, 2)?, how)).await
+    answer(move || node.offsite.delete_bucket(&bucket_at(&uri, 2)?, how)).await
 }
 
 async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || node.check(&name)).await,
+        Ok(name) => answer(move || node.inspector.check(&name)).await,
         Err(error) => error.into_response(),
     }
 }
 
-async fn passphrase(State(node): State<Arc<Node>>, caller: Caller, uri: Uri, sent: Sent) -> Response {
+async fn passphrase(State(node): State<Arc<Node>>, Asker(caller): Asker, uri: Uri, sent: Sent) -> Response {
     let request: api::NewPassphrase = match sent.json() {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
     answer(move || {
-        caller.require_for_paths(&node, &[&request.recovery])?;
+        caller.require_for_paths(&node.access, &[&request.recovery])?;
         let name = bucket_at(&uri, 2)?;
-        let changed = warn_if_weak(node.change_passphrase(&name, &request)?, Some(request.new.bytes()));
+        let changed = warn_if_weak(node.lifecycle.change_passphrase(&name, &request)?, Some(request.new.bytes()));
         let erased_in = ErasedIn { name: &name, is_deleted: false };
-        let stays = Offsite::of(&node).after_erasure((), false, Some(erased_in)).warning_list;
-        let consequence = (!stays.is_empty()).then(crate::warning::old_passphrase_opens_backup);
+        let stays = node.offsite.after_erasure((), false, Some(erased_in)).warning_list;
+        let consequence = (!stays.is_empty()).then(wizefs_api::warning::old_passphrase_opens_backup);
         Ok(changed.listing(consequence).listing(stays))
     })
     .await
 }
 
 async fn recovery(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || node.recovery_of(&bucket_at(&uri, 2)?, &sent.json()?)).await
+    answer(move || node.buckets.recovery_of(&bucket_at(&uri, 2)?, &sent.json()?)).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -208,20 +206,20 @@ struct SyncQuery {
 
 impl SyncQuery {
     fn work(&self, node: &Node, caller: &Caller, name: Option<&BucketName>) -> Result<api::Synced> {
-        let outdated = snapshots::request(node, name);
-        let synced = visible::unfinished_files(node, caller, node.sync(name, false)?);
+        let outdated = snapshots::request(&node.buckets, name);
+        let synced = visible::unfinished_files(node, caller, node.files.sync(name, false)?);
         if self.strict {
             synced.check_complete()?;
         }
-        if let Some(name) = Notary::take_refusal(node.ledger(), name.map(BucketName::as_str))? {
+        if let Some(name) = Notary::take_refusal(&node.ledger, name.map(BucketName::as_str))? {
             let error = Error::new(Kind::Refused, format!("the ledger has refused a change in {name}"));
             return Err(error.hint(format!("wizefs verify {name} names the files that are not recorded")));
         }
         let gaps = match self.copies {
-            Some(copies) => Copies::of(node).expect_copies(name, copies)?,
+            Some(copies) => node.holders.expect_copies(name, copies)?,
             None => Vec::new(),
         };
-        let mut not_kept = Versions::of(node).sync(name)?;
+        let mut not_kept = node.versions.sync(name)?;
         // The message about a copy has its own remedy.
         let hint = not_kept.first().map(|first| format!("wizefs bucket versions {}", first.bucket));
         not_kept.extend(gaps);
@@ -237,15 +235,15 @@ impl SyncQuery {
             });
         }
         if self.strict {
-            WantedMounts::of(node).expect_no_bypass(name)?;
+            node.mounts.expect_no_bypass(name)?;
         }
-        let mut snapshots = snapshots::latest_of(node, name, u64::MAX)?;
+        let mut snapshots = snapshots::latest_of(&node.buckets, name, u64::MAX)?;
         snapshots.retain(|snapshot| !outdated.contains(&snapshot.bucket));
         snapshots.iter_mut().for_each(|snapshot| snapshot.unsure.retain(|_| !caller.has_account()));
         Ok(api::Synced {
-            not_recording: WantedMounts::of(node).not_recording_of(name)?,
+            not_recording: node.mounts.not_recording_of(name)?,
             not_kept,
-            dropped: if caller.has_account() { Vec::new() } else { Versions::of(node).announce_drops(name) },
+            dropped: if caller.has_account() { Vec::new() } else { node.repositories.announce_drops(name) },
             snapshots,
             ..synced
         })
@@ -254,7 +252,7 @@ impl SyncQuery {
 
 async fn sync_one(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<SyncQuery>,
 ) -> Response {
@@ -266,14 +264,14 @@ async fn sync_one(
 
 async fn compact(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || node.compact(&name)).await,
+        Ok(name) => answer(move || node.buckets.compact(&name)).await,
         Err(error) => error.into_response(),
     }
 }
 
 async fn sync_all(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     QueryParams(query): QueryParams<SyncQuery>,
 ) -> Response {
     answer(move || query.work(&node, &caller, None).map(api::Warned::of)).await

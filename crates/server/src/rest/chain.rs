@@ -2,29 +2,32 @@
 //!
 //! Keys of JSON bodies may have any letter case, because its decoder accepted that. Its failures were plain text.
 
-use crate::api;
-use crate::api::lines;
-use crate::error::{Error, Kind, Result};
-use crate::features::tokens::Tokens;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::behind::wait_for_queued;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, json, segment};
-use crate::node::Node;
-use crate::when::BLOCK_PREFIX;
+use crate::http::{answer, segment};
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use serde::de::DeserializeOwned;
-use serde::ser::{Error as _, SerializeMap, SerializeSeq};
+use serde::ser::Error as _;
+use serde::ser::SerializeMap;
+use serde::ser::SerializeSeq;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value, json as value};
 use std::io::Write;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::response::json;
+use wizefs_api::when::BLOCK_PREFIX;
+use wizefs_api::{self as api, lines};
 use wizefs_ledger::{AddressHash, Block, Envelope, Hash, Logged, PublicKey, Signature, Transaction, Wallet};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -126,13 +129,13 @@ fn body<T: DeserializeOwned>(sent: &Sent, complaint: &str) -> std::result::Resul
 }
 
 pub(super) async fn home(State(node): State<Arc<Node>>) -> Response {
-    json(&format!("Hello wizefs {}", node.ledger().chain_id()))
+    json(&format!("Hello wizefs {}", node.ledger.chain_id()))
 }
 
 async fn balance(State(node): State<Arc<Node>>, Path(address): Path<String>) -> Response {
     reply(move || {
         let address: AddressHash = address.parse().map_err(|_| bad("Address is not valid"))?;
-        Ok(value!({"credit": node.balance(&address)?, "success": true}))
+        Ok(value!({"credit": node.wallets.balance(&address)?, "success": true}))
     })
     .await
 }
@@ -149,7 +152,7 @@ async fn new_wallet() -> Response {
 
 async fn list_wallets(State(node): State<Arc<Node>>) -> Response {
     reply(move || {
-        let addresses: Vec<String> = node.wallet_addresses()?.iter().map(ToString::to_string).collect();
+        let addresses: Vec<String> = node.wallets.wallet_addresses()?.iter().map(ToString::to_string).collect();
         Ok(value!({"success": true, "listWallets": addresses}))
     })
     .await
@@ -182,8 +185,8 @@ async fn send(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     reply(move || {
         let SendRequest { from, to, amount, minenow } = body(&sent, "Please check your send request")?;
         let (_, to) = parties(&from, &to)?;
-        Tokens::of(&node).check_payee(&to)?;
-        node.send(&from, to, amount, minenow)?;
+        node.tokens.check_payee(&to)?;
+        node.wallets.send(&from, to, amount, minenow)?;
         Ok(value!({"success": true}))
     })
     .await
@@ -203,11 +206,11 @@ async fn prepare(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         let Prepare { from, to, amount, pubkey } = body(&sent, "Please check your prepare request")?;
         let (sender, to) = parties(&from, &to)?;
         let key: PublicKey = pubkey.parse().map_err(|_| bad("Please check your prepare request"))?;
-        if node.address_of(&key.address())? != node.address_of(&sender)? {
+        if node.chain.address_of(&key.address())? != node.chain.address_of(&sender)? {
             return Err(bad("Sender address is not the public key's"));
         }
-        Tokens::of(&node).check_payee(&to)?;
-        let handle = node.prepare_transfer(&key, to, amount)?;
+        node.tokens.check_payee(&to)?;
+        let handle = node.wallets.prepare_transfer(&key, to, amount)?;
         // One signature covers all inputs, because they all belong to the sender.
         Ok(value!({"success": true, "txid": handle.to_string(), "hashes": [handle.to_string()]}))
     })
@@ -232,7 +235,7 @@ async fn sign(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         let [signature] = signatures.as_slice() else { return Err(bad("Please check your sign request")) };
         let signature: Signature = signature.parse().map_err(|_| bad("Please check your sign request"))?;
         let handle: Hash = txid.parse().map_err(|_| bad("Could not get transaction by txid"))?;
-        match node.sign_transfer(&handle, signature, minenow)? {
+        match node.wallets.sign_transfer(&handle, signature, minenow)? {
             Some(_) => Ok(value!({"success": true})),
             None => Err(bad("Could not get transaction by txid")),
         }
@@ -244,11 +247,11 @@ async fn sign(State(node): State<Arc<Node>>, sent: Sent) -> Response {
 async fn print(State(node): State<Arc<Node>>) -> Response {
     lines::document(move |lines| {
         let block = |height| {
-            let block = node.ledger().block(height)?;
+            let block = node.ledger.block(height)?;
             let block = block.ok_or_else(|| Error::new(Kind::LedgerDamaged, format!("block {height} is missing")))?;
             Ok(OldBlock { node: &node, block })
         };
-        let chain = List(|| (0..=node.ledger().tip().header.height).rev().map(block));
+        let chain = List(|| (0..=node.ledger.tip().header.height).rev().map(block));
         serde_json::to_writer(&mut *lines, &Chain { chainlist: chain, success: true })?;
         lines.write_all(b"\n").map_err(serde_json::Error::io)
     })
@@ -264,7 +267,7 @@ async fn block(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     reply(move || {
         let text = String::from_utf8_lossy(&crate::http::rest_of(&uri, 1)).into_owned();
         let found = match hash_of(&text) {
-            Some(hash) => node.ledger().block_by_hash(&hash).map_err(Error::from)?,
+            Some(hash) => node.ledger.block_by_hash(&hash).map_err(Error::from)?,
             None => None,
         };
         let block = found.map(|block| serde_json::to_value(OldBlock { node: &node, block })).transpose();
@@ -302,7 +305,7 @@ struct OldBlock<'a> {
 impl Serialize for OldBlock<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
         let header = &self.block.header;
-        let transaction = |index| self.node.ledger().transaction_at(index).map_err(Error::from);
+        let transaction = |index| self.node.ledger.transaction_at(index).map_err(Error::from);
         let transactions = || (header.first_index..header.log_size).filter_map(|index| transaction(index).transpose());
         let mut fields = serializer.serialize_map(Some(6))?;
         fields.serialize_entry("Hash", &STANDARD.encode(self.block.hash().0))?;
@@ -343,12 +346,12 @@ fn coins_of(transaction: &Transaction) -> (Value, Value) {
 }
 
 async fn wallets(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(api::Wallets { v: api::V, wallets: node.wallets()? })).await
+    answer(move || Ok(api::Wallets { v: api::V, wallets: node.wallets.wallets()? })).await
 }
 
 async fn wallet(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || node.wallet_named(&name)).await
+    answer(move || node.wallets.wallet_named(&name)).await
 }
 
 async fn draft(State(node): State<Arc<Node>>, sent: Sent) -> Response {
@@ -357,8 +360,8 @@ async fn draft(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         let usage = |what: &str| Error::new(Kind::Usage, format!("{what} is not valid"));
         let from: PublicKey = from.parse().map_err(|_| usage("the public key"))?;
         let to: AddressHash = to.parse().map_err(|_| usage("the address"))?;
-        Tokens::of(&node).check_payee(&to)?;
-        let transaction = node.draft_transfer(&from, to, amount)?;
+        node.tokens.check_payee(&to)?;
+        let transaction = node.wallets.draft_transfer(&from, to, amount)?;
         Ok(api::TransferBytes { bytes: STANDARD.encode(transaction.to_bytes()), minenow: false })
     })
     .await
@@ -368,22 +371,22 @@ async fn transfer(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     answer(move || {
         let api::TransferBytes { bytes, minenow } = sent.json()?;
         let bytes = STANDARD.decode(bytes).map_err(|_| Error::new(Kind::Usage, "the transfer is not base64"))?;
-        Tokens::of(&node).check_payees(&bytes)?;
-        node.transfer(bytes, minenow)
+        node.tokens.check_payees(&bytes)?;
+        node.wallets.transfer(bytes, minenow)
     })
     .await
 }
 
-async fn tip(State(node): State<Arc<Node>>, caller: Caller) -> Response {
-    answer(move || node.block(&caller, None)).await
+async fn tip(State(node): State<Arc<Node>>, Asker(caller): Asker) -> Response {
+    answer(move || node.log.block(&caller, None)).await
 }
 
-async fn one_block(State(node): State<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
+async fn one_block(State(node): State<Arc<Node>>, Asker(caller): Asker, uri: Uri) -> Response {
     let which = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || node.block(&caller, Some(which.trim_start_matches(BLOCK_PREFIX)))).await
+    answer(move || node.log.block(&caller, Some(which.trim_start_matches(BLOCK_PREFIX)))).await
 }
 
 async fn mine(State(node): State<Arc<Node>>) -> Response {
     let behind = wait_for_queued(&node, None).await;
-    (behind, answer(move || node.mine()).await).into_response()
+    (behind, answer(move || node.wallets.mine()).await).into_response()
 }

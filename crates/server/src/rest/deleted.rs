@@ -1,19 +1,18 @@
 //! `/v1` routes about deleted buckets.
 
-use crate::api;
-use crate::features::offsite::Offsite;
-use crate::http::access::Need;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
-use crate::name::BucketName;
-use crate::node::Node;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api as api;
+use wizefs_api::name::BucketName;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -51,7 +50,7 @@ fn wanted(uri: &Uri) -> String {
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || node.deleted_buckets()).await
+    answer(move || node.lifecycle.deleted_buckets()).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -63,7 +62,8 @@ struct UndeleteQuery {
 }
 
 async fn undelete(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<UndeleteQuery>) -> Response {
-    answer(move || node.undelete(&wanted(&uri), query.name.as_deref().map(BucketName::new).transpose()?)).await
+    answer(move || node.lifecycle.undelete(&wanted(&uri), query.name.as_deref().map(BucketName::new).transpose()?))
+        .await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -74,5 +74,5 @@ struct EraseQuery {
 }
 
 async fn erase(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<EraseQuery>) -> Response {
-    answer(move || Offsite::of(&node).erase_bucket(&wanted(&uri), query.force)).await
+    answer(move || node.offsite.erase_bucket(&wanted(&uri), query.force)).await
 }

@@ -1,13 +1,9 @@
 //! `/v1/events`: server-sent events. After an interruption, `Last-Event-ID` (or `after`) continues after the last one.
 
 use super::visible::is_event_visible;
-use crate::api;
-use crate::error::Result;
-use crate::http::access::{Caller, Need};
-use crate::http::blocking;
+use crate::http::access::Asker;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{Routes, about};
-use crate::node::{Cursor, Node};
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::sse::{Event, KeepAlive, Sse};
@@ -18,6 +14,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use utoipa::IntoParams;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::{Caller, Need};
+use wizefs_storage::chain::events::Cursor;
 
 /// If there is no event for this long, a comment shows that the connection is alive.
 const STILL_THERE: Duration = Duration::from_secs(15);
@@ -41,17 +43,17 @@ async fn watch_events(
     State(node): State<Arc<Node>>,
     QueryParams(query): QueryParams<WatchQuery>,
     headers: HeaderMap,
-    caller: Caller,
+    Asker(caller): Asker,
 ) -> Response {
     let last = headers.get("last-event-id").map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
     let cursor = match last.or(query.after) {
-        None => node.watch_from_now(),
+        None => node.chain.watch_from_now(),
         Some(id) => match id.parse() {
             Ok(cursor) => cursor,
-            Err(error) => return crate::error::Error::into_response(error),
+            Err(error) => return Error::into_response(error),
         },
     };
-    let watcher = Watcher { bell: node.bell(), stopping: node.stopping(), node, caller, cursor };
+    let watcher = Watcher { bell: node.chain.bell(), stopping: node.runner.stopping(), node, caller, cursor };
     let batches = stream::unfold(watcher, |mut watcher| async {
         let batch = watcher.next().await?;
         Some((batch, watcher))
@@ -75,7 +77,7 @@ impl Watcher {
             // Mark the signal as seen before looking, so that a later one causes another look.
             self.bell.borrow_and_update();
             let (node, caller, mut cursor) = (Arc::clone(&self.node), self.caller.clone(), self.cursor);
-            let looked = blocking(move || Ok((node.events_after(&caller, &mut cursor)?, cursor))).await;
+            let looked = blocking(move || Ok((node.log.events_after(&caller, &mut cursor)?, cursor))).await;
             let (mut news, cursor) = looked.inspect_err(|error| tracing::warn!("events end: {error}")).ok()?;
             news.retain(|(_, event)| is_event_visible(&self.node, &self.caller, event));
             let moved = cursor != self.cursor;
@@ -99,5 +101,5 @@ impl Watcher {
 
 fn framed(after: Cursor, event: &api::Event) -> Result<Event> {
     let framed = Event::default().event(event.name()).id(after.to_string()).json_data(event);
-    framed.map_err(|e| crate::error::Error::new(crate::error::Kind::Internal, format!("cannot write an event: {e}")))
+    framed.map_err(|e| Error::new(Kind::Internal, format!("cannot write an event: {e}")))
 }

@@ -1,42 +1,41 @@
 //! Routes that send a package: as a zip archive, or as lines for the command, which writes it with its own rights.
 
-use super::Export;
-use super::bag::unwritten;
-use crate::api::lines::{self, Lines};
-use crate::api::{self, ExportQuery, PackageFile, PackageLine, Warned, Warns};
-use crate::error::Result;
-use crate::http::access::{Caller, Need};
+use super::RouteState;
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent};
-use crate::http::offers::Offers;
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, download_results, segment, target};
-use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
-use crate::package::sink::{Archive, Sink, check_passphrase};
-use crate::passphrase::Secret;
+use crate::http::{answer, download_results, segment, target};
+use axum::Extension;
 use axum::extract;
 use axum::http::{HeaderValue, Method, Uri, header};
 use axum::response::{IntoResponse, Response};
 use std::io::{self, Write};
 use std::sync::Arc;
+use wizefs_api::Warns;
+use wizefs_api::error::Result;
+use wizefs_api::lines::{self, Lines};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, ExportQuery, PackageFile, PackageLine, Warned};
+use wizefs_audit::export::Export;
+use wizefs_audit::export::bag::unwritten;
+use wizefs_datadir::passphrase::Secret;
+use wizefs_evidence::package::sink::{Archive, Sink, check_passphrase};
 use wizefs_fs::BucketPath;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::{Caller, Need};
 
 const ZIP: &str = "application/zip";
 /// The most bytes that one line announces, unless they come at once.
 const BATCH_BYTES: usize = 64 * 1024;
 
 /// What a client wants.
-struct Request {
+pub(super) struct Request {
     caller: Caller,
     name: BucketName,
     path: BucketPath,
     query: ExportQuery,
     passphrase: Option<Secret>,
-}
-
-#[derive(Default)]
-pub(crate) struct State {
-    offers: Offers<Request>,
 }
 
 type Shared = extract::State<Arc<Node>>;
@@ -65,7 +64,7 @@ pub(crate) fn routes() -> Routes {
 
 impl Request {
     fn export(&self, node: Arc<Node>) -> Result<Export> {
-        Export::new(node, &self.caller, (&self.name, &self.path), &self.query)
+        Export::new(Arc::clone(&node.exporter), &self.caller, (&self.name, &self.path), &self.query)
     }
 
     /// `download` is the id of its address, under which the warnings can be fetched afterwards.
@@ -90,7 +89,7 @@ impl Request {
 
 async fn export(
     extract::State(node): Shared,
-    caller: Caller,
+    Asker(caller): Asker,
     method: Method,
     uri: Uri,
     QueryParams(query): QueryParams<ExportQuery>,
@@ -106,10 +105,15 @@ async fn export(
 }
 
 /// The export is checked now, because a browser cannot say why a download has failed.
-async fn offer(extract::State(node): Shared, caller: Caller, sent: Sent) -> Response {
+async fn offer(
+    extract::State(node): Shared,
+    Extension(state): Extension<Arc<RouteState>>,
+    Asker(caller): Asker,
+    sent: Sent,
+) -> Response {
     answer(move || {
         let api::NewExport { bucket, path, at, partial, trash, passphrase } = sent.json()?;
-        caller.require(&node, Need::Read, Some(&bucket))?;
+        caller.require(&node.access, Need::Read, Some(&bucket))?;
         let passphrase = passphrase.map(|text| Secret::new(text.into_bytes()));
         passphrase.iter().try_for_each(|secret| check_passphrase(secret))?;
         let query = ExportQuery { at, partial, trash, lines: false };
@@ -117,7 +121,7 @@ async fn offer(extract::State(node): Shared, caller: Caller, sent: Sent) -> Resp
             Request { caller: caller.clone(), name: bucket, path: bucket_path(&path.bytes())?, query, passphrase };
         let export = request.export(Arc::clone(&node))?;
         export.read_contents()?;
-        let id = node.features().export.offers.add(&caller, request)?;
+        let id = state.exports.add(&caller, request)?;
         Ok(api::ExportAddress {
             v: api::V,
             url: format!("/v1/downloads/exports/{id}"),
@@ -129,9 +133,13 @@ async fn offer(extract::State(node): Shared, caller: Caller, sent: Sent) -> Resp
     .await
 }
 
-async fn download(extract::State(node): Shared, uri: Uri) -> Result<Response> {
+async fn download(
+    extract::State(node): Shared,
+    Extension(state): Extension<Arc<RouteState>>,
+    uri: Uri,
+) -> Result<Response> {
     let id = segment(&uri, 3);
-    let (request, caller) = node.features().export.offers.take(&node, &id)?;
+    let (request, caller) = state.exports.take(&node, &id)?;
     let reply = async { caller.attributing(request.reply(Arc::clone(&node), Some(id.clone()))).await.into_response() };
     Ok(download_results::track(&node, &caller, &id, reply).await)
 }

@@ -1,21 +1,15 @@
 //! `/v1` routes about the files of a bucket. Contents stream in both directions.
 
+use super::RouteState;
 use super::notes::{noted, with_note};
 use super::past::tree_at;
-use crate::api;
-use crate::error::{Error, Kind};
-use crate::features::dav;
-use crate::http::access::{Caller, Need};
-use crate::http::body::{QueryParams, Sent, Upload};
+use crate::http::access::Asker;
+use crate::http::body::{self, QueryParams, Sent, Upload};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::places::place;
 use crate::http::ranges::conditions;
-use crate::http::{answer, blocking, body, bucket_at, content, target};
-use crate::name::BucketName;
-use crate::node::past::Scope;
-use crate::node::versions::Versions;
-use crate::node::{Fate, FromCopy, ListQuery, Node, Order, PutOptions};
-use crate::verify;
+use crate::http::{answer, bucket_at, content, target};
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
@@ -26,7 +20,20 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_admin::verify;
+use wizefs_admin::verify::from_copy::FromCopy;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::name::BucketName;
 use wizefs_fs::BucketPath;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::{Caller, Need};
+use wizefs_storage::files::PutOptions;
+use wizefs_storage::files::guard::Fate;
+use wizefs_storage::files::listing::ListQuery;
+use wizefs_storage::files::order::Order;
+use wizefs_storage::history::Scope;
 
 pub(super) fn routes() -> Routes {
     let listed = || {
@@ -126,7 +133,7 @@ struct PastQuery {
 
 async fn list(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<ListQuery>,
     QueryParams(order): QueryParams<Order>,
@@ -135,17 +142,25 @@ async fn list(
     let mut reply = answer(move || {
         let (name, path) = target(&uri)?;
         let listing = match (&past.at, past.deleted) {
-            (None, false) => api::Listing::Present(node.list_ordered(&caller, &name, &path, &query, order)?),
+            (None, false) => api::Listing::Present(node.files.list_ordered(&caller, &name, &path, &query, order)?),
             (None, true) if past.recursive => api::Listing::Past(Box::new(
-                tree_at(&node, &caller, (&name, Scope::Saves(&path)), "now")?
-                    .list_deleted_files(&node, &path, &query, order)?,
+                tree_at(&node, &caller, (&name, Scope::Saves(&path)), "now")?.list_deleted_files(
+                    &node.history,
+                    &path,
+                    &query,
+                    order,
+                )?,
             )),
             (None, true) => api::Listing::Past(Box::new(
-                tree_at(&node, &caller, (&name, Scope::Saves(&path)), "now")?
-                    .list_deleted(&node, &path, &query, order)?,
+                tree_at(&node, &caller, (&name, Scope::Saves(&path)), "now")?.list_deleted(
+                    &node.history,
+                    &path,
+                    &query,
+                    order,
+                )?,
             )),
             (Some(when), false) => api::Listing::Past(Box::new(
-                tree_at(&node, &caller, (&name, Scope::of(&path)), when)?.list(&node, &path, &query, order)?,
+                tree_at(&node, &caller, (&name, Scope::of(&path)), when)?.list(&node.history, &path, &query, order)?,
             )),
             (Some(_), true) => return Err(Error::new(Kind::Usage, "deleted excludes at")),
         };
@@ -178,7 +193,8 @@ struct StoreQuery {
 
 async fn store(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Extension(state): Extension<Arc<RouteState>>,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<StoreQuery>,
     headers: HeaderMap,
@@ -202,11 +218,12 @@ async fn store(
         let options = PutOptions { mode, mtime_ns, stays_pending: query.pending };
         let expect_wanted = || {
             if let Some(seen_ms) = query.seen_ms {
-                node.in_use(&name, seen_ms, &|path| dav::is_locked(&node, &name, path))?.expect_free(&path)?;
+                node.files.in_use(&name, seen_ms, &|path| state.dav.is_locked(&name, path))?.expect_free(&path)?;
             }
-            node.expect_folders(&name, &path, query.existing)
+            node.files.expect_folders(&name, &path, query.existing)
         };
-        let put = || node.replace(&caller, &conditions(&headers), &expect_wanted, (&name, &path), options, &mut upload);
+        let put =
+            || node.files.replace(&caller, &conditions(&headers), &expect_wanted, (&name, &path), options, &mut upload);
         let stored = noted(&node, (&name, &headers, query.pending), put, |(stored, _)| {
             vec![(path.clone(), stored.txid.clone())]
         });
@@ -215,7 +232,7 @@ async fn store(
         let mut warned = api::Warned::plain(reply);
         if !query.pending {
             let pending = api::unless_final(warned.reply.block);
-            warned = warned.listing(Versions::of(&node).warning(&name, &path)).listing(pending);
+            warned = warned.listing(node.versions.warning(&name, &path)).listing(pending);
         }
         Ok(warned.listing(fate.warning(&name, &path).filter(|_| fate != Fate::Unversioned)))
     })
@@ -233,7 +250,7 @@ pub(super) struct FetchQuery {
 
 async fn fetch(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<FetchQuery>,
     headers: HeaderMap,
@@ -280,7 +297,7 @@ struct RemoveQuery {
 
 async fn remove(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<RemoveQuery>,
     headers: HeaderMap,
@@ -289,9 +306,9 @@ async fn remove(
         let (name, path) = target(&uri)?;
         let remove = || {
             if !query.pending {
-                return node.remove_file(&caller, &conditions(&headers), &name, &path);
+                return node.files.remove_file(&caller, &conditions(&headers), &name, &path);
             }
-            let fate = node.remove_entry(&caller, &conditions(&headers), &name, &path)?;
+            let fate = node.files.remove_entry(&caller, &conditions(&headers), &name, &path)?;
             let (bucket, path) = (name.clone(), (&path).into());
             Ok((
                 api::Changed { v: api::V, txid: None, status: api::TxStatus::Pending, block: None, bucket, path },
@@ -302,7 +319,7 @@ async fn remove(
             vec![(path.clone(), removed.txid.clone())]
         })?;
         let pending = reply.txid.as_ref().and_then(|_| api::unless_final(reply.block));
-        let is_routine = fate == Fate::Unversioned && node.is_filled_by_wizefs(&name);
+        let is_routine = fate == Fate::Unversioned && node.catalog.is_filled_by_wizefs(&name);
         Ok(api::Warned::new(reply, fate.warning(&name, &path).filter(|_| !is_routine)).listing(pending))
     })
     .await
@@ -318,10 +335,16 @@ fn about_batch() -> About {
         .reply::<api::BatchReply>()
 }
 
-async fn batch(State(node): State<Arc<Node>>, caller: Caller, uri: Uri, sent: Sent) -> Response {
+async fn batch(
+    State(node): State<Arc<Node>>,
+    Extension(state): Extension<Arc<RouteState>>,
+    Asker(caller): Asker,
+    uri: Uri,
+    sent: Sent,
+) -> Response {
     answer(move || {
         let name = bucket_at(&uri, 2)?;
-        node.batch(&caller, &name, sent.json()?, &|path| dav::is_locked(&node, &name, path))
+        node.files.batch(&caller, &name, sent.json()?, &|path| state.dav.is_locked(&name, path))
     })
     .await
 }
@@ -333,7 +356,7 @@ fn about_repair() -> About {
 
 async fn repair(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match target(&uri) {
-        Ok((name, path)) => answer(move || verify::repair(&node, &name, &path).map(api::Warned::of)).await,
+        Ok((name, path)) => answer(move || verify::repair(&node.verifier, &name, &path).map(api::Warned::of)).await,
         Err(error) => error.into_response(),
     }
 }
@@ -344,11 +367,11 @@ fn about_keep() -> About {
         .reply::<api::KeepReply>()
 }
 
-async fn keep(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Response {
+async fn keep(State(node): State<Arc<Node>>, Asker(caller): Asker, sent: Sent) -> Response {
     answer(move || {
         let api::KeepRequest { paths } = sent.json()?;
         let files: Vec<PathBuf> = paths.iter().map(|path| OsString::from_vec(path.bytes()).into()).collect();
-        Ok(api::Warned::new(api::KeepReply { v: api::V }, node.guard_local_files(&caller, &files)?))
+        Ok(api::Warned::new(api::KeepReply { v: api::V }, node.files.guard_local_files(&caller, &files)?))
     })
     .await
 }
@@ -356,7 +379,7 @@ async fn keep(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Resp
 async fn accept(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
     answer(move || {
         let (name, path) = target(&uri)?;
-        let accept = || node.accept(&name, &path);
+        let accept = || node.files.accept(&name, &path);
         let accepted = noted(&node, (&name, &headers, false), accept, |accepted| {
             vec![(path.clone(), accepted.reply.txid.clone())]
         })?;
@@ -374,14 +397,14 @@ async fn accept_many(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap
             let accepted = asked.iter().filter(|path| reply.left.iter().all(|left| left.path != **path));
             accepted.filter_map(|path| Some((BucketPath::new(path.bytes()).ok()?, None))).collect()
         };
-        noted(&node, (&name, &headers, false), || verify::accept_reviewed(&node, &name, paths), subjects)
+        noted(&node, (&name, &headers, false), || verify::accept_reviewed(&node.verifier, &name, paths), subjects)
     })
     .await
 }
 
 async fn restore(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     headers: HeaderMap,
     content: Body,
@@ -395,7 +418,8 @@ async fn restore(
         return upload.refuse_as(why).await;
     }
     answer(move || {
-        let restored = target(&uri).and_then(|(name, path)| FromCopy::of(&node, &name)?.with_copy(&path, &mut upload));
+        let restored =
+            target(&uri).and_then(|(name, path)| FromCopy::of(&node.verifier, &name)?.with_copy(&path, &mut upload));
         upload.settle(restored).map(api::Warned::of)
     })
     .await

@@ -1,21 +1,11 @@
 //! `/v1` routes about the ledger: the log, verify, integrity.
 
-use crate::api;
-use crate::api::{IntegrityLine, Replayed, VerifyLine, lines};
-use crate::error::Result;
-use crate::features::offsite::{ErasedIn, Offsite};
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::auth::{NotOwner, Owner};
 use crate::http::behind::wait_for_queued;
 use crate::http::body::QueryParams;
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of, segment};
-use crate::name::{BucketName, bucket_path};
-use crate::node::access::Action;
-use crate::node::chain::notes::Notes;
-use crate::node::copies::Copies;
-use crate::node::{LogQuery, Node, SearchQuery};
-use crate::verify::{self, Tell};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -24,7 +14,18 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use utoipa::IntoParams;
+use wizefs_admin::verify::{self, Tell};
+use wizefs_api::error::Result;
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, IntegrityLine, Replayed, VerifyLine, lines};
+use wizefs_backup::ErasedIn;
 use wizefs_fs::BucketPath;
+use wizefs_node::Node;
+use wizefs_storage::access::Action;
+use wizefs_storage::access::caller::Need;
+use wizefs_storage::log::LogQuery;
+use wizefs_storage::log::search::SearchQuery;
+use wizefs_storage::notes::Notes;
 
 /// The shortest time between two progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
@@ -113,19 +114,19 @@ struct EventsQuery {
 
 async fn log(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<LogQuery>,
     QueryParams(EventsQuery { events }): QueryParams<EventsQuery>,
 ) -> Response {
     // The log needs no copy of the files.
-    let is_known = |name: &BucketName| Copies::of(&node).known(name).is_ok();
-    match scope(&uri, |name| if is_known(name) { Ok(()) } else { node.bucket_status(name).map(drop) }) {
+    let is_known = |name: &BucketName| node.readers.known(name).is_ok();
+    match scope(&uri, |name| if is_known(name) { Ok(()) } else { node.buckets.bucket_status(name).map(drop) }) {
         Ok(scope) => {
             let behind = wait_for_queued(&node, scope.clone()).await;
             let reply = lines::lines(move |lines| {
                 let scope = scope.as_ref().map(|(name, path)| (name, path));
-                node.log(&caller, scope, (query, events), lines)
+                node.log.log(&caller, scope, (query, events), lines)
             });
             (behind, reply).into_response()
         }
@@ -134,10 +135,10 @@ async fn log(
 }
 
 async fn verify_bytes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(detail): QueryParams<Tell>) -> Response {
-    match scope(&uri, |name| node.bucket_status(name).map(drop)) {
+    match scope(&uri, |name| node.buckets.bucket_status(name).map(drop)) {
         Ok(scope) => lines::lines(move |lines| {
             let scope = scope.as_ref().map(|(name, path)| (name, path));
-            verify::run(&node, scope, detail, &mut |line| {
+            verify::run(&node.verifier, scope, detail, &mut |line| {
                 lines.line(line)?;
                 if matches!(line, VerifyLine::Progress(_)) { lines.flush() } else { ControlFlow::Continue(()) }
             })
@@ -149,11 +150,11 @@ async fn verify_bytes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(detai
 /// The bucket at `/v1/buckets/BUCKET/...`, which exists.
 fn existing(node: &Node, uri: &Uri) -> Result<BucketName> {
     let name = bucket_at(uri, 2)?;
-    node.bucket_status(&name).map(|_exists| name)
+    node.buckets.bucket_status(&name).map(|_exists| name)
 }
 
 async fn findings(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || existing(&node, &uri).map(|name| node.findings(&name))).await
+    answer(move || existing(&node, &uri).map(|name| node.buckets.findings(&name))).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -164,25 +165,26 @@ struct ChangesQuery {
 }
 
 async fn changes(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<ChangesQuery>) -> Response {
-    answer(move || verify::review(&node, &bucket_at(&uri, 2)?, &bucket_path(&rest_of(&uri, 4))?, query.check)).await
+    answer(move || verify::review(&node.verifier, &bucket_at(&uri, 2)?, &bucket_path(&rest_of(&uri, 4))?, query.check))
+        .await
 }
 
 /// The check continues when the client is gone.
 async fn check_all(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || {
         let name = existing(&node, &uri)?;
-        verify::begin(&node, &name)?;
-        Ok(node.findings(&name))
+        verify::begin(&node.verifier, &name)?;
+        Ok(node.buckets.findings(&name))
     })
     .await
 }
 
-async fn check_one(State(node): State<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
+async fn check_one(State(node): State<Arc<Node>>, Asker(caller): Asker, uri: Uri) -> Response {
     answer(move || {
         let (name, path) = (existing(&node, &uri)?, bucket_path(&rest_of(&uri, 4))?);
-        node.check_access(&caller, &name, &path, Action::Read)?;
-        verify::run(&node, Some((&name, &path)), Tell::default(), &mut |_| ControlFlow::Continue(()))?;
-        let mut findings = node.findings(&name);
+        node.access.check_access(&caller, &name, &path, Action::Read)?;
+        verify::run(&node.verifier, Some((&name, &path)), Tell::default(), &mut |_| ControlFlow::Continue(()))?;
+        let mut findings = node.buckets.findings(&name);
         findings.findings.retain(|finding| !caller.has_account() || finding.path.bytes() == path.as_bytes());
         Ok(findings)
     })
@@ -207,30 +209,27 @@ async fn forget(
         // It may be only the beginning of an id.
         let txid = match txid.parse::<wizefs_ledger::TxId>() {
             Ok(_) => txid,
-            Err(_) => node.forget(&txid, true)?.reply.txid,
+            Err(_) => node.retention.forget(&txid, true)?.reply.txid,
         };
         // Otherwise the holder of a token could erase its own name.
-        let logged = txid.parse().ok().map(|txid| node.logged(&txid)).transpose()?.flatten();
+        let logged = txid.parse().ok().map(|txid| node.chain.logged(&txid)).transpose()?.flatten();
         let transaction = logged.and_then(|logged| logged.transaction);
         if transaction.as_ref().is_some_and(Notes::is_erasable) {
             owner?;
         }
 
-        let api::Warned { reply, warning_list } = node.forget(&txid, query.dry_run)?;
+        let api::Warned { reply, warning_list } = node.retention.forget(&txid, query.dry_run)?;
         let bucket = match transaction.as_ref().and_then(|it| it.file()) {
-            Some(change) => node.ledger().bucket(&change.bucket)?,
+            Some(change) => node.ledger.bucket(&change.bucket)?,
             None => None,
         };
         let Some(bucket) = bucket else {
-            return Ok(Offsite::of(&node)
-                .after_erasure(reply, query.dry_run, None)
-                .listing(warning_list)
-                .with_derived());
+            return Ok(node.offsite.after_erasure(reply, query.dry_run, None).listing(warning_list).with_derived());
         };
 
-        let name = crate::name::BucketName::new(bucket.record.name.as_str())?;
+        let name = wizefs_api::name::BucketName::new(bucket.record.name.as_str())?;
         let erased_in = ErasedIn { name: &name, is_deleted: bucket.record.closed };
-        Ok(Offsite::of(&node).after_erasure(reply, query.dry_run, Some(erased_in)).listing(warning_list).with_derived())
+        Ok(node.offsite.after_erasure(reply, query.dry_run, Some(erased_in)).listing(warning_list).with_derived())
     })
     .await
 }
@@ -245,11 +244,11 @@ struct IntegrityQuery {
 /// Reply with one document or, with `progress`, with progress lines and the document as the last line.
 async fn integrity(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<IntegrityQuery>) -> Response {
     if !query.progress {
-        return answer(move || node.integrity(&mut |_| ControlFlow::Continue(()))).await;
+        return answer(move || node.log.integrity(&mut |_| ControlFlow::Continue(()))).await;
     }
     lines::lines(move |lines| {
         let mut reported_at = Instant::now();
-        let report = node.integrity(&mut |Replayed { done, total }| {
+        let report = node.log.integrity(&mut |Replayed { done, total }| {
             if reported_at.elapsed() < PROGRESS_INTERVAL {
                 return ControlFlow::Continue(());
             }
@@ -271,27 +270,27 @@ struct LooseQuery {
 }
 
 async fn search(
-    caller: Caller,
+    Asker(caller): Asker,
     State(node): State<Arc<Node>>,
     QueryParams(query): QueryParams<SearchQuery>,
     QueryParams(LooseQuery { loose }): QueryParams<LooseQuery>,
 ) -> Result<Response> {
     let bucket = query.bucket.as_deref().map(BucketName::new).transpose()?;
     if let Some(name) = &bucket {
-        caller.require(&node, Need::ReadFiles, Some(name))?;
+        caller.require(&node.access, Need::ReadFiles, Some(name))?;
     }
-    node.check_search(&query, loose)?;
+    node.log.check_search(&query, loose)?;
     let behind = wait_for_queued(&node, bucket.map(|name| (name, BucketPath::ROOT))).await;
 
     if query.bucket.is_some() || !caller.is_filtered() {
-        return Ok((behind, lines::lines(move |lines| node.search(&caller, &query, loose, lines))).into_response());
+        return Ok((behind, lines::lines(move |lines| node.log.search(&caller, &query, loose, lines))).into_response());
     }
     let reply = lines::lines(move |lines| {
         let mut result = Ok(());
-        for name in node.bucket_names().into_iter().filter(|name| caller.can_read(&node, name)) {
+        for name in node.catalog.bucket_names().into_iter().filter(|name| caller.can_read(&node.access, name)) {
             let in_one = SearchQuery { pattern: query.pattern.clone(), bucket: Some(name.to_string()) };
             // A locked bucket is named after the matches of the others.
-            result = result.and(node.search(&caller, &in_one, loose, lines));
+            result = result.and(node.log.search(&caller, &in_one, loose, lines));
         }
         result
     });

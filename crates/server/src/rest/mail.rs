@@ -1,22 +1,24 @@
 //! `/v1` routes about contacts, messages and boxes. [`super::public_routes`] serves strangers.
 
-use super::Mail;
-use super::format::letter::text_of;
-use crate::api::{self, Boxes, ContactChanged, Messages};
-use crate::error::{Error, Kind, Result};
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::places::place;
-use crate::http::{answer, blocking, failure, json, segment};
-use crate::node::Node;
+use crate::http::{answer, segment};
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::response::{failure, json};
+use wizefs_api::{self as api, Boxes, ContactChanged, Messages};
+use wizefs_mail::format::letter::text_of;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 pub(crate) fn routes() -> Routes {
     let own_card = about("Your card, which is made on first use").body::<api::CardRequest>();
@@ -97,63 +99,63 @@ fn refused(error: Error) -> Response {
 }
 
 async fn card(State(node): Shared, sent: Sent) -> Response {
-    answer(move || Mail::of(&node).card(sent.json::<api::CardRequest>()?.name.as_deref())).await
+    answer(move || node.mail.card(sent.json::<api::CardRequest>()?.name.as_deref())).await
 }
 
 async fn contacts(State(node): Shared) -> Response {
-    answer(move || Mail::of(&node).contacts()).await
+    answer(move || node.mail.contacts()).await
 }
 
 async fn add_contact(State(node): Shared, _: InPerson, uri: Uri, sent: Sent) -> Response {
-    let added = blocking(move || Mail::of(&node).add_contact(&text_at(&uri, 2), &sent.json::<api::NewContact>()?.card));
+    let added = blocking(move || node.mail.add_contact(&text_at(&uri, 2), &sent.json::<api::NewContact>()?.card));
     added.await.map_or_else(refused, |added| json(&added))
 }
 
 async fn remove_contact(State(node): Shared, uri: Uri) -> Response {
-    answer(move || Mail::of(&node).remove_contact(&text_at(&uri, 2))).await
+    answer(move || node.mail.remove_contact(&text_at(&uri, 2))).await
 }
 
 async fn messages(State(node): Shared, uri: Uri, QueryParams(query): QueryParams<MessagesQuery>) -> Response {
     let (after, most) = (query.after.filter(|id| !id.is_empty()), query.n.unwrap_or(usize::MAX));
-    answer(move || Mail::of(&node).messages(&text_at(&uri, 2), after.as_deref(), most)).await
+    answer(move || node.mail.messages(&text_at(&uri, 2), after.as_deref(), most)).await
 }
 
 async fn send(State(node): Shared, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let mut new: api::NewMessage = sent.json()?;
-        let (mail, who) = (Mail::of(&node), text_at(&uri, 2));
+        let who = text_at(&uri, 2);
         let messages = match new.call.take() {
-            None => mail.send_message(&who, &new)?,
+            None => node.mail.send_message(&who, &new)?,
             Some(call) if new.files.is_empty() && (new.text.is_empty() || new.text == text_of(call.step)) => {
-                mail.send_call(&who, call, new.re.as_deref())?
+                node.mail.send_call(&who, call, new.re.as_deref())?
             }
             Some(_) => return Err(Error::new(Kind::Usage, "a step of a call has no text and no files").without_hint()),
         };
 
         let reply = crate::http::warn_if_weak(messages, new.passphrase.as_ref().map(api::Passphrase::bytes));
-        let unsent = if new.files.is_empty() { None } else { crate::features::evidence::release(&node)? };
+        let unsent = if new.files.is_empty() { None } else { wizefs_audit::evidence::release(&node.evidence)? };
         Ok(reply.listing(unsent).with_derived())
     })
     .await
 }
 
 async fn end(State(node): Shared, uri: Uri) -> Response {
-    answer(move || Mail::of(&node).end_share(&text_at(&uri, 2), &text_at(&uri, 3))).await
+    answer(move || node.mail.end_share(&text_at(&uri, 2), &text_at(&uri, 3))).await
 }
 
 async fn calls(State(node): Shared) -> Response {
-    answer(move || Mail::of(&node).recent_calls()).await
+    answer(move || node.mail.recent_calls()).await
 }
 
 async fn shares(State(node): Shared) -> Response {
-    answer(move || Mail::of(&node).shares()).await
+    answer(move || node.mail.shares()).await
 }
 
-async fn open(State(node): Shared, caller: Caller, request: Request) -> Result<Response> {
+async fn open(State(node): Shared, Asker(caller): Asker, request: Request) -> Result<Response> {
     let _place = place(&caller).await?;
     let mut upload = Upload::of_body(request.into_body());
     let opened = blocking(move || {
-        let opened = Mail::of(&node).open_letter(&mut upload);
+        let opened = node.mail.open_letter(&mut upload);
         upload.settle(opened)
     });
     Ok(opened.await.map_or_else(refused, |opened| json(&opened)))
@@ -161,25 +163,25 @@ async fn open(State(node): Shared, caller: Caller, request: Request) -> Result<R
 
 async fn exchange(State(node): Shared) -> Response {
     answer(move || {
-        let done = Mail::of(&node).exchange_mail()?;
-        let failures = Vec::from_iter(done.problems.iter().map(|problem| crate::warning::box_failed(problem)));
+        let done = node.mail.exchange_mail()?;
+        let failures = Vec::from_iter(done.problems.iter().map(|problem| wizefs_api::warning::box_failed(problem)));
         Ok(api::Warned::plain(done).listing(failures))
     })
     .await
 }
 
 async fn boxes(State(node): Shared) -> Response {
-    answer(move || Mail::of(&node).boxes()).await
+    answer(move || node.mail.boxes()).await
 }
 
 async fn use_box(State(node): Shared, _: InPerson, sent: Sent) -> Response {
-    answer(move || Mail::of(&node).use_box(&sent.json::<api::BoxLine>()?)).await
+    answer(move || node.mail.use_box(&sent.json::<api::BoxLine>()?)).await
 }
 
 async fn add_box(State(node): Shared, _: InPerson, uri: Uri, sent: Sent) -> Response {
-    answer(move || Mail::of(&node).add_box(&text_at(&uri, 2), &sent.json()?)).await
+    answer(move || node.mail.add_box(&text_at(&uri, 2), &sent.json()?)).await
 }
 
 async fn remove_box(State(node): Shared, uri: Uri) -> Response {
-    answer(move || Mail::of(&node).remove_box(&text_at(&uri, 2))).await
+    answer(move || node.mail.remove_box(&text_at(&uri, 2))).await
 }

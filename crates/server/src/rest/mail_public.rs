@@ -1,13 +1,8 @@
 //! The card and the boxes on the listener for strangers. Everything here is public or sealed.
 
-use super::Mail;
-use crate::error::{Error, Kind, Result};
-use crate::features::mail::format::box_protocol::{self, Listing, Posting, WAIT};
-use crate::features::mail::format::card;
 use crate::http::auth::bearer;
 use crate::http::body::{Upload, paced};
-use crate::http::{blocking, content_stream, json};
-use crate::node::Node;
+use crate::http::content_stream;
 use axum::body::Body;
 use axum::extract::{Query, Request};
 use axum::http::{HeaderValue, StatusCode, header};
@@ -15,6 +10,12 @@ use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep_until};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::response::json;
+use wizefs_mail::format::box_protocol::{self, Listing, Posting, WAIT};
+use wizefs_mail::format::card;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
 
 /// The most letters on their way at once. Strangers have their own places, so that they cannot take those of the owner.
 static UPLOADS: Semaphore = Semaphore::const_new(64);
@@ -32,7 +33,7 @@ pub(crate) async fn serve_public(node: Arc<Node>, request: Request) -> Response 
     let mut reply = route(Arc::clone(&node), request).await.unwrap_or_else(|error| failed(&error));
     reply.headers_mut().insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     reply.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    node.counters().answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
+    node.counters.answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
 }
 
@@ -56,7 +57,7 @@ async fn on_worker<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 
 }
 
 async fn route(node: Arc<Node>, request: Request) -> Result<Response> {
-    if node.is_stopping() {
+    if node.runner.is_stopping() {
         return Err(Error::new(Kind::Stopping, "the node is stopping"));
     }
     let (method, uri, secret) = (request.method().clone(), request.uri().clone(), bearer(request.headers()).to_owned());
@@ -67,27 +68,27 @@ async fn route(node: Arc<Node>, request: Request) -> Result<Response> {
     let posting = posting.map_err(|_| Error::new(Kind::Usage, "the query must name the letter and its size"));
     Ok(match (method.as_str(), part) {
         ("GET" | "HEAD", _) if uri.path() == card::PATH => {
-            on_worker(move || Mail::of(&node).public_card()).await?.into_response()
+            on_worker(move || node.mail.public_card()).await?.into_response()
         }
         ("GET", "") => {
             let seen = uri.query().and_then(|query| query.strip_prefix("seen="));
             json(&list(&node, &id, &secret, seen).await?)
         }
-        ("GET", "stamp") => json(&on_worker(move || Mail::of(&node).box_challenge(&id, &posting?)).await?),
+        ("GET", "stamp") => json(&on_worker(move || node.mail.box_challenge(&id, &posting?)).await?),
         ("GET", _) => {
-            let content = on_worker(move || Mail::of(&node).box_fetch(&id, &secret, &letter)).await?;
+            let content = on_worker(move || node.mail.box_fetch(&id, &secret, &letter)).await?;
             let head = [(header::CONTENT_TYPE, "application/octet-stream")];
             (head, Body::from_stream(content_stream::rest(content.all()))).into_response()
         }
         ("POST", "") if !id.is_empty() => {
             let posting = posting?;
-            Mail::of(&node).admit_posting(&id, &posting)?;
+            node.mail.admit_posting(&id, &posting)?;
             let place = UPLOADS.try_acquire().map_err(|_| Error::new(Kind::Overloaded, "too many letters at once"))?;
             let mut body = Upload::of_body(paced(request).into_body());
-            json(&blocking(move || (Mail::of(&node).box_take(&id, &posting, &mut body), place).0).await?)
+            json(&blocking(move || (node.mail.box_take(&id, &posting, &mut body), place).0).await?)
         }
         ("DELETE", _) if !part.is_empty() => {
-            on_worker(move || Mail::of(&node).box_delete(&id, &secret, &letter)).await?.into_response()
+            on_worker(move || node.mail.box_delete(&id, &secret, &letter)).await?.into_response()
         }
         _ => StatusCode::METHOD_NOT_ALLOWED.into_response(),
     })
@@ -95,10 +96,10 @@ async fn route(node: Arc<Node>, request: Request) -> Result<Response> {
 
 /// The list of a box, as soon as it differs from the one with the tag `seen`. Waiting takes no thread.
 async fn list(node: &Arc<Node>, id: &str, secret: &str, seen: Option<&str>) -> Result<Listing> {
-    let (end, mut news, mut stopping) = (Instant::now() + WAIT, Mail::of(node).box_news(), node.stopping());
+    let (end, mut news, mut stopping) = (Instant::now() + WAIT, node.mail.box_news(), node.runner.stopping());
     loop {
         let (node, id, secret) = (Arc::clone(node), id.to_owned(), secret.to_owned());
-        let listing = on_worker(move || Mail::of(&node).box_list(&id, &secret)).await?;
+        let listing = on_worker(move || node.mail.box_list(&id, &secret)).await?;
         if seen != Some(&listing.tag) {
             return Ok(listing);
         }

@@ -1,12 +1,10 @@
 //! The checks that every request passes before its route: whether the client is allowed, and whether the node still answers.
 
-use crate::error::{Error, Kind};
-use crate::features::{dav, sites};
-use crate::http::access::{self, Caller, Need};
+use super::site_pages;
+use crate::dav;
 use crate::http::auth::Guard;
-use crate::http::body;
 use crate::http::remote::Process;
-use crate::node::Node;
+use crate::http::{access, body};
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{Method, header};
@@ -14,6 +12,9 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 use std::time::Instant;
+use wizefs_api::error::{Error, Kind};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::{Caller, Need};
 
 /// The checks for clients on TCP.
 struct Public {
@@ -41,7 +42,7 @@ async fn check(State(public): State<Arc<Public>>, request: Request, next: Next) 
     if *service == "rest"
         && let Some(name) = guard.site(request.headers())
     {
-        return match guard.login(&request, "rest").map(|caller| caller.require(node, Need::Read, None)) {
+        return match guard.login(&request, "rest").map(|caller| caller.require(&node.access, Need::Read, None)) {
             Err(refusal) => *refusal,
             Ok(Err(error)) => error.into_response(),
             Ok(Ok(())) => site(Arc::clone(node), Some(name), request).await,
@@ -59,15 +60,15 @@ async fn check(State(public): State<Arc<Public>>, request: Request, next: Next) 
             access::watch(node, &caller, pass(node, &caller, request, next).await)
         }
     };
-    node.counters().answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());
+    node.counters.answered(service, method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
 }
 
 /// Answer a request for a site, and count it.
 pub(super) async fn site(node: Arc<Node>, name: Option<String>, request: Request) -> Response {
     let (start, method) = (Instant::now(), request.method().clone());
-    let reply = sites::serve(Arc::clone(&node), name, request).await;
-    node.counters().answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
+    let reply = site_pages::serve(Arc::clone(&node), name, request).await;
+    node.counters.answered("site", method.as_str(), reply.status().as_u16(), start.elapsed());
     reply
 }
 
@@ -83,7 +84,7 @@ async fn pass_command(State(node): State<Arc<Node>>, request: Request, next: Nex
 
 /// Serve a request for its caller. Refuse it while the node stops, so that the client asks the next node.
 async fn pass(node: &Node, caller: &Caller, mut request: Request, next: Next) -> Response {
-    if node.is_stopping() {
+    if node.runner.is_stopping() {
         return Error::new(Kind::Stopping, "the node is stopping").into_response();
     }
     // RFC 9110, 14.2: ranges are only defined for GET. A client that sends HEAD wants to know the size.

@@ -1,17 +1,19 @@
 //! Routes for operators: `/healthz`, `/readyz`, `/metrics`, `/v1/trace`.
 
-use crate::api;
-use crate::features::health::Health;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{blocking, json};
-use crate::node::{Node, WantedMounts};
-use crate::{metrics, trace};
+use crate::trace;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::response::json;
+use wizefs_monitoring::metrics;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 pub(super) fn routes() -> Routes {
     let set = about("Change the log level").body::<api::TraceRequest>().reply::<api::Trace>();
@@ -29,9 +31,9 @@ async fn healthz() -> &'static str {
 }
 
 /// The node accepts writes, its mounts answer, and those that are wanted are there.
-async fn readyz(State(node): State<Arc<Node>>, caller: Caller) -> Response {
-    let may_know_why = caller.allows(&node, Need::Monitor, None);
-    match blocking(move || Ok(node.problem().or_else(|| WantedMounts::of(&node).problem()))).await {
+async fn readyz(State(node): State<Arc<Node>>, Asker(caller): Asker) -> Response {
+    let may_know_why = caller.allows(&node.access, Need::Monitor, None);
+    match blocking(move || Ok(node.inspector.problem().or_else(|| node.mounts.problem()))).await {
         Ok(None) => "ready\n".into_response(),
         Ok(Some(_)) if !may_know_why => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n").into_response(),
         Ok(Some(problem)) => (StatusCode::SERVICE_UNAVAILABLE, format!("{problem}\n")).into_response(),
@@ -39,8 +41,8 @@ async fn readyz(State(node): State<Arc<Node>>, caller: Caller) -> Response {
     }
 }
 
-async fn scrape(State(node): State<Arc<Node>>, caller: Caller) -> Response {
-    match blocking(move || metrics::text(&node, Health::of(&node).status(&caller)?)).await {
+async fn scrape(State(node): State<Arc<Node>>, Asker(caller): Asker) -> Response {
+    match blocking(move || metrics::text(&node.health, node.health.status(&caller)?)).await {
         Ok(text) => ([(header::CONTENT_TYPE, metrics::MEDIA_TYPE)], text).into_response(),
         Err(error) => error.into_response(),
     }

@@ -1,19 +1,22 @@
 //! The routes that mount and unmount buckets.
 
-use crate::api;
-use crate::error::{Error, Kind};
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, bucket_at, json};
-use crate::node::{Node, WantedMounts};
-use crate::verify;
+use crate::http::{answer, bucket_at};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_admin::verify;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -67,16 +70,16 @@ async fn accept_backing(
     answer(move || {
         let name = bucket_at(&uri, 2)?;
         if let Some(path) = &query.path {
-            node.move_backing(&name, path.as_ref())?;
+            node.lifecycle.move_backing(&name, path.as_ref())?;
         }
-        node.accept_backing(&name)?;
-        node.check(&name)
+        node.lifecycle.accept_backing(&name)?;
+        node.inspector.check(&name)
     })
     .await
 }
 
 async fn mount(
-    caller: Caller,
+    Asker(caller): Asker,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<MountQuery>,
@@ -91,15 +94,14 @@ async fn mount(
     }
     answer(move || {
         let name = bucket_at(&uri, 2)?;
-        caller.require_for_paths(&node, &[&request.mountpoint, &request.passfile])?;
-        let mounts = WantedMounts::of(&node);
+        caller.require_for_paths(&node.access, &[&request.mountpoint, &request.passfile])?;
         let mounted = match query.wanted_by {
-            _ if query.at_start => mounts.add(&name, &request)?,
-            Some(by) => mounts.add_for(by, &name, &request)?,
-            None => mounts.mount(&name, &request)?,
+            _ if query.at_start => node.mounts.add_wanted(&name, &request)?,
+            Some(by) => node.mounts.add_wanted_for(by, &name, &request)?,
+            None => node.mounts.mount_with_defaults(&name, &request)?,
         };
-        verify::look_for_changes(&node, &name);
-        Ok(api::Warned::of(mounts.reply(mounted)))
+        verify::look_for_changes(&node.verifier, &name);
+        Ok(api::Warned::of(node.mounts.with_bypasses(mounted)))
     })
     .await
 }
@@ -125,17 +127,16 @@ async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
         Err(error) => return error.into_response(),
     };
     let work = move || {
-        let mounts = WantedMounts::of(&node);
         if query.for_unit {
-            mounts.forget_system(&name);
+            node.mounts.forget_system(&name);
         }
-        let stays_wanted = query.unless_configured && mounts.is_configured(&name)?;
+        let stays_wanted = query.unless_configured && node.mounts.is_configured(&name)?;
         if query.not_at_start && !stays_wanted {
-            mounts.unmount(&name, query.lazy)
+            node.mounts.unmount_for_good(&name, query.lazy)
         } else if query.for_unit || query.for_system {
-            node.unmount_for_system(&name, query.lazy)
+            node.mounts.unmount_for_system(&name, query.lazy)
         } else {
-            node.unmount(&name, query.lazy)
+            node.mounts.unmount(&name, query.lazy)
         }
     };
     match blocking(work).await {

@@ -1,19 +1,19 @@
 //! `/v1/nodes`: the chain's nodes.
 
-use crate::api;
-use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, bucket_at, json, segment};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::cluster::roaming::Presence;
-use crate::node::copies::Copies;
-use crate::peer::Guest;
+use crate::http::{answer, bucket_at, segment};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::Error;
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_peer::Guest;
+use wizefs_storage::access::caller::Need;
+use wizefs_storage::members::Presence;
 
 pub(super) fn routes() -> Routes {
     let invitation = about("Invite another machine to be a node of the chain");
@@ -84,11 +84,11 @@ pub(super) fn routes() -> Routes {
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(Cluster::of(&node).nodes())).await
+    answer(move || Ok(node.agreement.nodes())).await
 }
 
 async fn copies(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Copies::of(&node).copy_list()).await
+    answer(move || node.holders.copy_list()).await
 }
 
 #[derive(Debug, Default, serde::Deserialize, utoipa::IntoParams)]
@@ -100,8 +100,10 @@ struct PolicyForm {
 
 async fn policy(State(node): State<Arc<Node>>, QueryParams(form): QueryParams<PolicyForm>) -> Response {
     answer(move || {
-        let cluster = Cluster::of(&node);
-        Ok(api::NodePolicy { v: api::V, policy: if form.c2sp { cluster.c2sp_policy()? } else { cluster.policy()? } })
+        Ok(api::NodePolicy {
+            v: api::V,
+            policy: if form.c2sp { node.agreement.c2sp_policy()? } else { node.agreement.policy()? },
+        })
     })
     .await
 }
@@ -111,7 +113,7 @@ async fn invite(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    match Cluster::of(&node).invite(&request, if request.roaming { Guest::RoamingNode } else { Guest::Node }).await {
+    match node.cluster.invite(&request, if request.roaming { Guest::RoamingNode } else { Guest::Node }).await {
         Ok(invited) => json(&invited),
         Err(error) => error.into_response(),
     }
@@ -125,7 +127,7 @@ pub(super) struct Forced {
 }
 
 async fn recover(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<Forced>) -> Response {
-    match Cluster::of(&node).recover(query.force).await {
+    match node.cluster.recover(query.force).await {
         Ok(recovered) => json(&recovered),
         Err(error) => error.into_response(),
     }
@@ -136,19 +138,19 @@ async fn hand(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     let _when_client_goes = cancel.clone().drop_guard();
     answer(move || {
         let request: api::HandRequest = sent.json()?;
-        Copies::of(&node).hand(&bucket_at(&uri, 2)?, &request.node, request.force, cancel).map(api::Warned::of)
+        node.homes.hand(&bucket_at(&uri, 2)?, &request.node, request.force, cancel).map(api::Warned::of)
     })
     .await
 }
 
 async fn copies_of_bucket(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Copies::of(&node).copies(&bucket_at(&uri, 2)?)).await
+    answer(move || node.holders.copies(&bucket_at(&uri, 2)?)).await
 }
 
 async fn set_copies(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let request: api::CopiesRequest = sent.json()?;
-        Copies::of(&node).set_copies(&bucket_at(&uri, 2)?, request.copies)
+        node.holders.set_copies(&bucket_at(&uri, 2)?, request.copies)
     })
     .await
 }
@@ -157,20 +159,19 @@ async fn add_address(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Res
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
     let added = async {
         let api::AddressRequest { at } = sent.json()?;
-        let reply = Cluster::of(&node).add_address(&name, &at).await?;
+        let reply = node.cluster.add_address(&name, &at).await?;
         let silent = reply.warning(&name, &at);
-        Ok::<_, crate::error::Error>(api::Warned::plain(reply).listing(silent))
+        Ok::<_, Error>(api::Warned::plain(reply).listing(silent))
     };
     added.await.map_or_else(IntoResponse::into_response, |reply| json(&reply))
 }
 
 async fn set_roaming(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || Cluster::of(&node).set_presence(&name, Presence::of(sent.json::<api::RoamingRequest>()?.roaming)))
-        .await
+    answer(move || node.cluster.set_presence(&name, Presence::of(sent.json::<api::RoamingRequest>()?.roaming))).await
 }
 
 async fn remove(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<Forced>) -> Response {
     let name = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    answer(move || Cluster::of(&node).remove_node(&name, query.force)).await
+    answer(move || node.cluster.remove_node(&name, query.force)).await
 }

@@ -1,22 +1,21 @@
 //! Routes for the offsite store: `/v1/offsite`.
 
-use super::Offsite;
-use super::check::Depth;
-use crate::api::Warned;
-use crate::api::{self, Working, lines};
-use crate::http::access::Need;
 use crate::http::answer;
 use crate::http::auth::InPerson;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::node::Node;
-use crate::offsite::waiting::DAYS;
-use crate::warning::{self, Warning};
 use axum::extract::State;
 use axum::response::Response;
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api::name::BucketName;
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, Warned, Working, lines};
+use wizefs_backup::check::Depth;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
+use wizefs_stores::waiting::DAYS;
 
 pub(crate) fn routes() -> Routes {
     let adding = about("Send everything to a store from now on").body::<api::AddOffsite>().reply::<api::OffsiteAdded>();
@@ -80,20 +79,19 @@ struct SyncQuery {
 }
 
 async fn status(State(node): Shared) -> Response {
-    answer(move || Offsite::of(&node).status()).await
+    answer(move || node.offsite.status()).await
 }
 
 async fn add(State(node): Shared, _: InPerson, sent: Sent) -> Response {
-    answer(move || Offsite::of(&node).add(&sent.json()?).map(Warned::of)).await
+    answer(move || node.offsite.add(&sent.json()?).map(Warned::of)).await
 }
 
 async fn recovery(State(node): Shared, _: InPerson) -> Response {
-    answer(move || Offsite::of(&node).hand_out_recovery()).await
+    answer(move || node.offsite.hand_out_recovery()).await
 }
 
 async fn remove(State(node): Shared, _: InPerson, QueryParams(query): QueryParams<RemoveQuery>) -> Response {
-    lines::working(move |watch| Offsite::of(&node).remove(query.name.as_deref(), query.force, watch).map(Warned::of))
-        .await
+    lines::working(move |watch| node.offsite.remove(query.name.as_deref(), query.force, watch).map(Warned::of)).await
 }
 
 /// The warnings after work on the stores that are there.
@@ -103,7 +101,7 @@ fn absent_stores(status: &api::OffsiteStatus) -> Vec<Warning> {
 
 async fn sync(State(node): Shared, QueryParams(query): QueryParams<SyncQuery>) -> Response {
     lines::working(move |watch| {
-        let status = Offsite::of(&node).sync(query.list, watch)?;
+        let status = node.offsite.sync(query.list, watch)?;
         let absent = absent_stores(&status);
         Ok(Warned::plain(status).listing(absent))
     })
@@ -111,24 +109,24 @@ async fn sync(State(node): Shared, QueryParams(query): QueryParams<SyncQuery>) -
 }
 
 async fn flush(State(node): Shared) -> Response {
-    answer(move || Offsite::of(&node).flush().and_then(|()| Offsite::of(&node).status())).await
+    answer(move || node.offsite.flush().and_then(|()| node.offsite.status())).await
 }
 
 async fn check(State(node): Shared, QueryParams(query): QueryParams<CheckQuery>) -> Response {
     let depth = if query.read { Depth::All } else { Depth::Share };
     lines::working(move |watch| {
-        let checked = Offsite::of(&node).check(depth, watch)?;
+        let checked = node.offsite.check(depth, watch)?;
         let unknown = &checked.unknown;
         let expiring = (!unknown.is_empty()).then(|| warning::unnamed_objects_expire(DAYS.into(), unknown));
-        Ok(Warned::plain(checked).listing(expiring).listing(absent_stores(&Offsite::of(&node).status()?)))
+        Ok(Warned::plain(checked).listing(expiring).listing(absent_stores(&node.offsite.status()?)))
     })
     .await
 }
 
 async fn prune(State(node): Shared, _: InPerson, QueryParams(query): QueryParams<PruneQuery>) -> Response {
     lines::working(move |watch| {
-        let name = query.bucket.as_deref().map(crate::name::BucketName::new).transpose()?;
-        Offsite::of(&node).prune(name.as_ref(), query.dry_run, watch).map(Warned::of)
+        let name = query.bucket.as_deref().map(BucketName::new).transpose()?;
+        node.offsite.prune(name.as_ref(), query.dry_run, watch).map(Warned::of)
     })
     .await
 }

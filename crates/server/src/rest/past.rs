@@ -1,17 +1,10 @@
 //! `/v1` routes about the past of a bucket: moments, the versions of a file, differences and mounts. This machine answers them,
 //! wherever the home of the bucket is.
 
-use crate::api::{self, Working, lines};
-use crate::error::{Error, Kind, Result};
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
-use crate::http::{answer, blocking, bucket_at, segment, target};
-use crate::name::{BucketName, bucket_path};
-use crate::node::chain::history::Names;
-use crate::node::past::{Diff, PastTree, Scope, Version, versions_of};
-use crate::node::versions::unwatched;
-use crate::node::{HistoryMounts, Node, PastMounts, Shown};
+use crate::http::{answer, bucket_at, segment, target};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
@@ -19,6 +12,16 @@ use serde::Deserialize;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, Working, lines};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::{Caller, Need};
+use wizefs_storage::history::{Diff, PastTree, Scope, Version, versions_of};
+use wizefs_storage::log::Names;
+use wizefs_storage::past_mounts::Shown;
+use wizefs_storage::repositories::unwatched;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -87,7 +90,7 @@ fn compared() -> About {
 
 /// The bucket at WHEN, for a reply that cannot show progress.
 pub(super) fn tree_at(node: &Node, caller: &Caller, bucket: (&BucketName, Scope<'_>), when: &str) -> Result<PastTree> {
-    PastTree::at(node, caller, bucket, when, &mut unwatched)
+    PastTree::at(&node.history, caller, bucket, when, &mut unwatched)
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -107,7 +110,7 @@ struct SinceQuery {
 
 async fn moment(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<MomentQuery>,
     QueryParams(SinceQuery { since, path }): QueryParams<SinceQuery>,
@@ -117,7 +120,7 @@ async fn moment(
         let path = path.map(|path| bucket_path(path.as_bytes())).transpose()?;
         let scope = path.as_ref().map_or(Scope::Snapshot, Scope::Saves);
         let name = bucket_at(&uri, 2)?;
-        let moment = locate(&node, &caller, (&name, scope), &query.at, &mut |progress| watch(progress))?.moment;
+        let moment = locate(&node.history, &caller, (&name, scope), &query.at, &mut |progress| watch(progress))?.moment;
         let warnings = moment.warnings(&name);
         Ok(api::Warned::plain(moment).listing(warnings))
     })
@@ -133,7 +136,7 @@ struct VersionsQuery {
 
 async fn versions(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<VersionsQuery>,
 ) -> Response {
@@ -141,7 +144,7 @@ async fn versions(
     // A file without versions gets the status of its error.
     let check = move || {
         let (name, path) = target(&uri)?;
-        versions_of(&checker, &asker, &name, &path, &mut |_| Ok(ControlFlow::Break(()))).map(|()| (name, path))
+        versions_of(&checker.history, &asker, &name, &path, &mut |_| Ok(ControlFlow::Break(()))).map(|()| (name, path))
     };
     let (name, path) = match blocking(check).await {
         Ok(target) => target,
@@ -150,13 +153,13 @@ async fn versions(
     lines::lines(move |lines| {
         let mut names = Names::new(&caller);
         let mut left = query.n.unwrap_or(usize::MAX);
-        versions_of(&node, &caller, &name, &path, &mut |version| {
+        versions_of(&node.history, &caller, &name, &path, &mut |version| {
             let Version { logged, is_kept, is_present, is_partial, is_damaged, .. } = version;
             let Some(fewer) = left.checked_sub(1) else { return Ok(ControlFlow::Break(())) };
             left = fewer;
-            let block_time = node.deviating_block_time(&logged)?;
+            let block_time = node.chain.deviating_block_time(&logged)?;
             Ok(lines.line(&api::VersionLine {
-                put: api::LogLine { block_time, ..names.line(&node, &logged)? },
+                put: api::LogLine { block_time, ..names.line(&node.log, &logged)? },
                 kept: is_kept,
                 present: is_present,
                 partial: is_partial,
@@ -176,7 +179,7 @@ struct DiffQuery {
 
 async fn diff(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<DiffQuery>,
 ) -> Response {
@@ -185,11 +188,11 @@ async fn diff(
         let (name, path) = target(&uri)?;
         let old = tree_at(&finder, &caller, (&name, Scope::of(&path)), &query.from)?;
         let new = tree_at(&finder, &caller, (&name, Scope::of(&path)), query.to.as_deref().unwrap_or("now"))?;
-        Diff::of(old, new, &finder, &path)
+        Diff::of(old, new, &finder.history, &path)
     };
     match blocking(find).await {
         Ok(diff) => lines::lines(move |lines| {
-            diff.run(&node, &mut |line| match line {
+            diff.run(&node.history, &mut |line| match line {
                 Some(line) => lines.line(&line),
                 None => lines.are_read(),
             })
@@ -200,16 +203,16 @@ async fn diff(
 
 async fn mounts(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || {
-        let (name, mounts) = (bucket_at(&uri, 2)?, PastMounts::of(&node));
-        let history = mounts.history_of(&name).map(|place| place.display().to_string());
-        Ok(api::PastMountList { v: api::V, mounts: mounts.list_named(&name), history })
+        let name = bucket_at(&uri, 2)?;
+        let history = node.past_mounts.history_of(&name).map(|place| place.display().to_string());
+        Ok(api::PastMountList { v: api::V, mounts: node.past_mounts.list_named(&name), history })
     })
     .await
 }
 
 fn mount_request(node: &Node, caller: &Caller, sent: &Sent) -> Result<api::MountRequest> {
     let request: api::MountRequest = sent.json()?;
-    caller.require_for_paths(node, &[&request.mountpoint, &request.passfile])?;
+    caller.require_for_paths(&node.access, &[&request.mountpoint, &request.passfile])?;
     if request.mountpoint.as_ref().is_some_and(|path| !path.is_absolute()) {
         return Err(Error::new(Kind::Mountpoint, "the mountpoint must be an absolute path"));
     }
@@ -217,14 +220,14 @@ fn mount_request(node: &Node, caller: &Caller, sent: &Sent) -> Result<api::Mount
 }
 
 async fn mount(
-    caller: Caller,
+    Asker(caller): Asker,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<MomentQuery>,
     sent: Sent,
 ) -> Response {
     answer(move || {
-        PastMounts::of(&node)
+        node.past_mounts
             .mount(&bucket_at(&uri, 2)?, &query.at, &mount_request(&node, &caller, &sent)?)
             .map(api::Warned::of)
     })
@@ -239,14 +242,14 @@ struct HistoryQuery {
 }
 
 async fn mount_history(
-    caller: Caller,
+    Asker(caller): Asker,
     State(node): State<Arc<Node>>,
     uri: Uri,
     QueryParams(query): QueryParams<HistoryQuery>,
     sent: Sent,
 ) -> Response {
     answer(move || {
-        HistoryMounts::of(&node).mount(&bucket_at(&uri, 2)?, &mount_request(&node, &caller, &sent)?, query.at_start)
+        node.history_mounts.mount(&bucket_at(&uri, 2)?, &mount_request(&node, &caller, &sent)?, query.at_start)
     })
     .await
 }
@@ -264,7 +267,7 @@ async fn unmount_history(
     QueryParams(UnmountQuery { lazy }): QueryParams<UnmountQuery>,
     QueryParams(EndQuery { not_at_start }): QueryParams<EndQuery>,
 ) -> Response {
-    answer(move || HistoryMounts::of(&node).unmount(&bucket_at(&uri, 2)?, lazy, not_at_start)).await
+    answer(move || node.mounts.unmount_history(&bucket_at(&uri, 2)?, lazy, not_at_start)).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -279,7 +282,7 @@ async fn unmount(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Qu
         let block = String::from_utf8_lossy(&segment(&uri, 4)).parse();
         let block =
             block.map_err(|_| Error::new(Kind::Usage, "a mount of the past is named by the number of its block"))?;
-        PastMounts::of(&node).unmount(&bucket_at(&uri, 2)?, Shown::Block(block), query.lazy)
+        node.mounts.unmount_past(&bucket_at(&uri, 2)?, Shown::Block(block), query.lazy)
     })
     .await
 }

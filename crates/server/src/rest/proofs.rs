@@ -1,22 +1,9 @@
 //! Routes for proofs, and the log as C2SP `tlog-tiles`: `/log/checkpoint`, `/log/tile/L/N[.p/W]`, `/log/tile/entries/N`.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::features::evidence::{self, Anchor};
-use crate::features::witnesses::Witnesses;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, segment, target};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Action;
-use crate::node::chain::history::Names;
-use crate::node::chain::proofs::ProofRequest;
-use crate::node::past::{PastProof, PastTree, Pending, Scope};
-use crate::node::versions::unwatched;
-use crate::proof_check::dated_part;
-use crate::text_file;
+use crate::http::{answer, segment, target};
 use axum::body::{Body, Bytes};
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri, header};
@@ -25,8 +12,23 @@ use serde::Deserialize;
 use std::convert::Infallible;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_audit::evidence::{self, Anchor};
+use wizefs_datadir::text_file;
+use wizefs_evidence::proof_check::dated_part;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::{Bundle, Checkpoint};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::Action;
+use wizefs_storage::access::caller::{Caller, Need};
+use wizefs_storage::history::{PastTree, Pending, Scope};
+use wizefs_storage::log::Names;
+use wizefs_storage::log::past_proofs::PastProof;
+use wizefs_storage::log::proofs::ProofRequest;
+use wizefs_storage::repositories::unwatched;
 
 /// The number of hashes in a full tile.
 const FULL: usize = 256;
@@ -84,34 +86,36 @@ struct ProofQuery {
 }
 
 fn final_tree(node: &Node, caller: &Caller, name: &BucketName, path: &BucketPath, when: &str) -> Result<PastTree> {
-    PastTree::final_at(node, caller, (name, Scope::of(path)), (when, Pending::Refused), &mut unwatched)?.unlocked(node)
+    PastTree::final_at(&node.history, caller, (name, Scope::of(path)), (when, Pending::Refused), &mut unwatched)?
+        .unlocked(&node.buckets)
 }
 
 async fn prove(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<ProofQuery>,
 ) -> Response {
     let ProofQuery { state, open, first, at, anchor } = query;
     answer(move || {
-        let request = ProofRequest { state, open, first, newest: Witnesses::of(&node).are_used()? };
+        let request = ProofRequest { state, open, first, newest: node.witnesses.are_used()? };
         let (name, path) = target(&uri)?;
         // The proof of a removal or an absence names entries whose permissions are unknown.
         if at.is_none() && caller.has_account() {
-            node.entry_at(&caller, &name, &path)?;
-            node.check_access(&caller, &name, &path, Action::Read)?;
+            node.files.entry_at(&caller, &name, &path)?;
+            node.access.check_access(&caller, &name, &path, Action::Read)?;
         }
         let mut dated = match at {
             Some(when) => {
-                PastProof::of(&node, &final_tree(&node, &caller, &name, &path, &when)?, &path).answer(request)
+                PastProof::of(&node.log, &final_tree(&node, &caller, &name, &path, &when)?, &path).answer(request)
             }
-            None => request.answer(&node, &name, &path),
+            None => request.answer(&node.log, &name, &path),
         }?;
-        node.check_proof_shown(&caller, &path, &dated)?;
+        node.log.check_proof_shown(&caller, &path, &dated)?;
         let api::Proof { proof, state, .. } = &mut dated;
-        let anchor = if anchor == Some(false) { Anchor::None } else { Anchor::usual(&node)? };
-        let confirmed = evidence::finish(&node, &mut Vec::from_iter(proof.iter_mut().chain(&mut *state)), anchor)?;
+        let anchor = if anchor == Some(false) { Anchor::None } else { Anchor::usual(&node.witnesses)? };
+        let confirmed =
+            evidence::finish(&node.evidence, &mut Vec::from_iter(proof.iter_mut().chain(&mut *state)), anchor)?;
         let last =
             proof.iter().chain(&*state).find_map(|text| Checkpoint::unchecked(&dated_part(text)?.checkpoint).ok());
         dated.log_size = last.map_or(dated.log_size, |stated| stated.size);
@@ -134,18 +138,18 @@ struct Range {
 
 async fn slice(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(range): QueryParams<Range>,
 ) -> Response {
     let made = blocking(move || {
         let (name, path) = target(&uri)?;
         match range.at {
-            Some(when) => PastProof::of(&node, &final_tree(&node, &caller, &name, &path, &when)?, &path)
+            Some(when) => PastProof::of(&node.log, &final_tree(&node, &caller, &name, &path, &when)?, &path)
                 .slice(range.first, range.last),
             None => {
-                node.check_access(&caller, &name, &path, Action::Read)?;
-                node.slice(&name, &path, range.first, range.last)
+                node.access.check_access(&caller, &name, &path, Action::Read)?;
+                node.log.slice(&name, &path, range.first, range.last)
             }
         }
     });
@@ -178,9 +182,9 @@ async fn since(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
     let size = String::from_utf8_lossy(&segment(&uri, 3)).parse();
     answer(move || {
         let mut made =
-            node.prove_since(size.map_err(|_| Error::new(Kind::Usage, "the size of a log must be a number"))?)?;
+            node.log.prove_since(size.map_err(|_| Error::new(Kind::Usage, "the size of a log must be a number"))?)?;
         let anchor = if query.anchor { Anchor::Newest } else { Anchor::None };
-        let warnings = evidence::finish_growth(&node, &mut made.proof, anchor)?;
+        let warnings = evidence::finish_growth(&node.evidence, &mut made.proof, anchor)?;
         Ok(api::Warned::new(made, warnings))
     })
     .await
@@ -191,21 +195,21 @@ async fn witnessed(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         let note = sent.bytes()?;
         let stated = Checkpoint::unchecked(&text_file::tidy(&note));
         let stated = stated.map_err(|e| Error::new(Kind::Usage, e.to_string()))?;
-        node.witnessed(stated.size, &stated.root)?;
+        node.log.witnessed(stated.size, &stated.root)?;
         Ok(api::Witnessed { v: api::V, size: stated.size })
     })
     .await
 }
 
 async fn checkpoint(State(node): State<Arc<Node>>) -> Response {
-    let note = node.ledger().checkpoint();
-    let reply = blocking(move || Ok(evidence::text_reply(note, evidence::release(&node)?.as_slice()))).await;
+    let note = node.ledger.checkpoint();
+    let reply = blocking(move || Ok(evidence::text_reply(note, evidence::release(&node.evidence)?.as_slice()))).await;
     ([(header::CACHE_CONTROL, "no-cache")], reply).into_response()
 }
 
 async fn tile(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     Path((level, number)): Path<(String, String)>,
 ) -> Response {
@@ -236,8 +240,8 @@ enum Tile {
 
 fn hashes_or_entries(node: &Node, caller: &Caller, level: &str, number: u64, width: usize) -> Result<Option<Tile>> {
     let bundle = match level {
-        "entries" => Some(node.ledger().bundle(number, width)),
-        "remaining" => Some(node.ledger().remaining(number, width)),
+        "entries" => Some(node.ledger.bundle(number, width)),
+        "remaining" => Some(node.ledger.remaining(number, width)),
         _ => None,
     };
     if let Some(bundle) = bundle {
@@ -251,7 +255,7 @@ fn hashes_or_entries(node: &Node, caller: &Caller, level: &str, number: u64, wid
         });
     }
     let Some(level) = plain(level).filter(|level| *level < 64) else { return Ok(None) };
-    Ok(node.ledger().tile(level as u8, number, width)?.map(Tile::Bytes))
+    Ok(node.ledger.tile(level as u8, number, width)?.map(Tile::Bytes))
 }
 
 /// Refuse a bundle that would tell the client the names of contacts. No other bytes have the hashes of its entries.
@@ -261,8 +265,8 @@ fn expect_no_mail(node: &Node, caller: &Caller, number: u64, width: usize) -> Re
     }
     let (first, mut names) = (number * FULL as u64, Names::new(caller));
     for index in first..first + width as u64 {
-        let Some(logged) = node.ledger().transaction_at(index)? else { continue };
-        if names.is_withheld(node, &logged)? {
+        let Some(logged) = node.ledger.transaction_at(index)? else { continue };
+        if names.is_withheld(&node.log, &logged)? {
             let error = Error::new(Kind::Unauthorised, format!("entry {index} is about the owner's messages"));
             return Err(error.hint("the hashes of the log need no other role, but its entries need the role owner"));
         }
@@ -296,6 +300,10 @@ fn place(text: &str) -> Option<(u64, usize)> {
     }
     Some((value, width))
 }
+
+#[cfg(test)]
+#[path = "../../../../tests/it/random_cases.rs"]
+mod random_cases;
 
 #[cfg(test)]
 mod tests {
@@ -336,7 +344,7 @@ mod tests {
             "p",
             ".",
         ];
-        for mut random in crate::proof_check::slice::fuzzed::cases(20_000) {
+        for mut random in random_cases::cases(20_000) {
             let count = random.below(9);
             let text: String = (0..count).map(|_| pieces[random.below(pieces.len())]).collect();
             if let Some((number, width)) = place(&text) {

@@ -1,19 +1,20 @@
 //! `/v1` routes that bring back a file or folder as it was: in its bucket, or as a stream for another folder.
 
-use crate::api::{self, RestoreLine, RestoreQuery, lines};
-use crate::error::Result;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::target;
-use crate::name::bucket_path;
-use crate::node::Node;
-use crate::node::past::restore::{Export, Restore};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
+use wizefs_api::error::Result;
+use wizefs_api::name::bucket_path;
+use wizefs_api::{self as api, RestoreLine, RestoreQuery, lines};
 use wizefs_fs::BucketPath;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
+use wizefs_storage::history::restore::{Export, Restore};
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -43,19 +44,25 @@ fn chosen(query: &RestoreQuery, sent: &Sent) -> Result<Vec<BucketPath>> {
 /// If the client disconnects, the restore stops.
 async fn restore(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<RestoreQuery>,
     sent: Sent,
 ) -> Response {
     match target(&uri).and_then(|target| Ok((target, chosen(&query, &sent)?, query.checked()?))) {
         Ok(((name, path), chosen, query)) => lines::lines(move |lines| {
-            let result =
-                Restore { node: &node, caller: &caller, name: &name, path: &path, query: &query, chosen: &chosen }
-                    .run(&mut |line| {
-                        lines.line(&line)?;
-                        lines.flush()
-                    })?;
+            let result = Restore {
+                history: &node.history,
+                caller: &caller,
+                name: &name,
+                path: &path,
+                query: &query,
+                chosen: &chosen,
+            }
+            .run(&mut |line| {
+                lines.line(&line)?;
+                lines.flush()
+            })?;
             // The changes are made, even if nobody reads the last line.
             let _gone = lines.line(&api::Warned::of(result));
             Ok(())
@@ -66,7 +73,7 @@ async fn restore(
 
 async fn tree(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     QueryParams(query): QueryParams<api::TreeQuery>,
 ) -> Response {
@@ -75,7 +82,14 @@ async fn tree(
     match target(&uri) {
         Ok((name, path)) => lines::mixed(move |lines| {
             Export::send(
-                &Restore { node: &node, caller: &caller, name: &name, path: &path, query: &query, chosen: &[] },
+                &Restore {
+                    history: &node.history,
+                    caller: &caller,
+                    name: &name,
+                    path: &path,
+                    query: &query,
+                    chosen: &[],
+                },
                 links,
                 lines,
             )

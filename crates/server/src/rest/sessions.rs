@@ -1,22 +1,25 @@
 //! `/v1/sessions` and `/v1/downloads`: how a browser gets a token, and files without one.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::http::access::{Caller, Need};
+use super::files::{self, FetchQuery};
+use crate::http::access::Asker;
 use crate::http::auth::bearer;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::remote::Remote;
-use crate::http::{download_results, json, segment};
-use crate::name::bucket_path;
-use crate::node::{Download, Node};
-use crate::rest::files::{self, FetchQuery};
+use crate::http::{download_results, segment};
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::bucket_path;
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
+use wizefs_storage::access::sessions::Download;
 
 pub(super) fn routes() -> Routes {
     let open = about("Open a session with a ticket").body::<api::OpenSession>().reply::<api::Session>();
@@ -64,25 +67,25 @@ fn reply<T: serde::Serialize>(made: Result<T>) -> Response {
     made.map_or_else(IntoResponse::into_response, |value| json(&value))
 }
 
-async fn ticket(State(node): State<Arc<Node>>, caller: Caller) -> Response {
-    reply(node.sessions().ticket(caller.actor().clone()).map(|ticket| api::Ticket { v: api::V, ticket }))
+async fn ticket(State(node): State<Arc<Node>>, Asker(caller): Asker) -> Response {
+    reply(node.access.sessions().ticket(caller.actor().clone()).map(|ticket| api::Ticket { v: api::V, ticket }))
 }
 
 async fn end(State(node): State<Arc<Node>>) -> Response {
-    json(&api::SessionsEnded { v: api::V, ended: node.sessions().end_all() })
+    json(&api::SessionsEnded { v: api::V, ended: node.access.sessions().end_all() })
 }
 
 async fn end_own(State(node): State<Arc<Node>>, headers: HeaderMap) -> Response {
-    json(&api::SessionsEnded { v: api::V, ended: node.sessions().end(bearer(&headers).as_bytes()) })
+    json(&api::SessionsEnded { v: api::V, ended: node.access.sessions().end(bearer(&headers).as_bytes()) })
 }
 
 async fn begin(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     remote: Option<Extension<Arc<Remote>>>,
     sent: Sent,
 ) -> Response {
-    let sessions = node.sessions();
+    let sessions = node.access.sessions();
     reply(sent.json().and_then(|asked: api::OpenSession| {
         if asked.end_all && sessions.was_used(&asked.ticket) {
             match sessions.token_of_ticket(&asked.ticket) {
@@ -98,17 +101,17 @@ async fn begin(
     }))
 }
 
-async fn offer(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Response {
+async fn offer(State(node): State<Arc<Node>>, Asker(caller): Asker, sent: Sent) -> Response {
     crate::http::answer(move || {
         let asked: api::DownloadRequest = sent.json()?;
-        caller.require(&node, Need::ReadFiles, Some(&asked.bucket))?;
+        caller.require(&node.access, Need::ReadFiles, Some(&asked.bucket))?;
 
         let bytes = match &asked.path.path_b64 {
             Some(text) => STANDARD.decode(text).map_err(|_| Error::new(Kind::BadPath, "the path is not base64"))?,
             None => asked.path.text().as_bytes().to_vec(),
         };
         let download = Download { bucket: asked.bucket, path: bucket_path(&bytes)?, at: asked.at, caller };
-        let id = node.sessions().offer(download)?;
+        let id = node.access.sessions().offer(download)?;
         Ok(api::DownloadAddress { v: api::V, url: format!("/v1/downloads/{id}") })
     })
     .await
@@ -116,7 +119,7 @@ async fn offer(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Res
 
 async fn fetch(State(node): State<Arc<Node>>, uri: Uri, headers: HeaderMap) -> Response {
     let id = String::from_utf8_lossy(&segment(&uri, 2)).into_owned();
-    let Some(Download { bucket, path, at, caller }) = node.sessions().take_download(&id) else {
+    let Some(Download { bucket, path, at, caller }) = node.access.sessions().take_download(&id) else {
         let error = Error::new(Kind::NotFound, "this address works once, and only for a minute");
         return error.hint("start the download again").into_response();
     };

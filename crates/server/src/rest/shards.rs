@@ -1,22 +1,21 @@
 //! Routes for shards: `/v1/shards` on both sides, and `/v1/main` on a shard.
 
-use super::{MainChain, Shards, name_of};
-use crate::api;
-use crate::error::Result;
-use crate::features::offsite::Offsite;
-use crate::http::access::Need;
 use crate::http::auth::InPerson;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, segment};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::peer::Guest;
+use crate::http::{answer, segment};
 use axum::Json;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::Result;
+use wizefs_audit::shards::name_of;
+use wizefs_node::Node;
+use wizefs_peer::Guest;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 pub(crate) fn routes() -> Routes {
     let inviting = about("Invite another history to be a shard").body::<api::InviteRequest>().reply::<api::Invited>();
@@ -69,47 +68,47 @@ pub(crate) fn routes() -> Routes {
 type Shared = State<Arc<Node>>;
 
 async fn list(State(node): Shared) -> Response {
-    answer(move || Shards::of(&node).list()).await
+    answer(move || node.shards.list()).await
 }
 
 async fn policy(State(node): Shared) -> Response {
-    answer(move || Shards::of(&node).policy()).await
+    answer(move || node.shards.policy()).await
 }
 
 async fn invite(State(node): Shared, sent: Sent) -> Result<Json<api::Invited>> {
     let (request, main) = (sent.json::<api::InviteRequest>()?, Arc::clone(&node));
-    blocking(move || MainChain::of(&main).expect_fit()).await?;
-    Cluster::of(&node).invite(&request, Guest::Shard).await.map(Json)
+    blocking(move || main.main_chain.expect_fit()).await?;
+    node.cluster.invite(&request, Guest::Shard).await.map(Json)
 }
 
 async fn remove(State(node): Shared, uri: Uri) -> Response {
-    answer(move || MainChain::of(&node).remove(&name_of(&String::from_utf8_lossy(&segment(&uri, 2)))?)).await
+    answer(move || node.main_chain.remove(&name_of(&String::from_utf8_lossy(&segment(&uri, 2)))?)).await
 }
 
 async fn join(State(node): Shared, _: InPerson, sent: Sent) -> Response {
-    answer(move || Shards::of(&node).join(&sent.json()?)).await
+    answer(move || node.shards.join(&sent.json()?)).await
 }
 
 async fn leave(State(node): Shared, _: InPerson) -> Response {
-    answer(move || Shards::of(&node).leave()).await
+    answer(move || node.shards.leave()).await
 }
 
 async fn sync(State(node): Shared) -> Response {
-    answer(move || Ok(api::Warned::new(Shards::of(&node).sync()?, Offsite::of(&node).secure_log()))).await
+    answer(move || Ok(api::Warned::new(node.shards.sync()?, node.offsite.secure_log()))).await
 }
 
 async fn show(State(node): Shared, sent: Sent) -> Response {
-    answer(move || Shards::of(&node).show(&sent.json()?)).await
+    answer(move || node.shards.show(&sent.json()?)).await
 }
 
 async fn wallets(State(node): Shared) -> Response {
-    answer(move || Shards::of(&node).wallets()).await
+    answer(move || node.shards.wallets()).await
 }
 
 async fn draft(State(node): Shared, sent: Sent) -> Response {
-    answer(move || Shards::of(&node).draft(sent.json()?)).await
+    answer(move || node.shards.draft(sent.json()?)).await
 }
 
 async fn transfer(State(node): Shared, sent: Sent) -> Response {
-    answer(move || Shards::of(&node).transfer(sent.json()?)).await
+    answer(move || node.shards.transfer(sent.json()?)).await
 }

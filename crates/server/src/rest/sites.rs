@@ -1,22 +1,24 @@
 //! `/v1` routes about sites. [`super::pages`] serves the sites themselves.
 
-use super::Sites;
-use crate::api;
-use crate::error::Result;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::places::place;
-use crate::http::{answer, blocking, bucket_at, json};
-use crate::name::bucket_path;
-use crate::node::Node;
+use crate::http::{answer, bucket_at};
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse, Response};
 use percent_encoding::percent_decode_str;
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::Result;
+use wizefs_api::name::bucket_path;
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 pub(crate) fn routes() -> Routes {
     Routes::new()
@@ -50,7 +52,7 @@ pub(crate) fn routes() -> Routes {
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(Sites::of(&node).sites())).await
+    answer(move || Ok(node.sites.sites())).await
 }
 
 #[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
@@ -61,14 +63,14 @@ struct PublishQuery {
 
 async fn publish(
     State(node): State<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     QueryParams(query): QueryParams<PublishQuery>,
     uri: Uri,
     headers: HeaderMap,
     content: Body,
 ) -> Result<Response> {
     let _place = place(&caller).await?;
-    let site = match blocking(move || Sites::of(&node).upload_site(bucket_at(&uri, 2)?)).await {
+    let site = match blocking(move || node.sites.upload_site(bucket_at(&uri, 2)?)).await {
         Ok(site) => site,
         Err(error) => return Upload::of_body(content).refuse(error).await,
     };
@@ -96,14 +98,14 @@ async fn change(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response
         Err(error) => return error.into_response(),
     };
     match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || Sites::of(&node).change_site(&name, &change)).await,
+        Ok(name) => answer(move || node.sites.change_site(&name, &change)).await,
         Err(error) => error.into_response(),
     }
 }
 
 async fn end(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     match bucket_at(&uri, 2) {
-        Ok(name) => answer(move || Sites::of(&node).end_site(&name)).await,
+        Ok(name) => answer(move || node.sites.end_site(&name)).await,
         Err(error) => error.into_response(),
     }
 }

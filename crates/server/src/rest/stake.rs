@@ -1,23 +1,21 @@
 //! `/v1/stake` and `/v1/requests`: locked coins, and what the machines agree to.
 
 use super::nodes::Forced;
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, bucket_at, segment};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::copies::Readers;
-use crate::node::stake::{Requests, Stake};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::stake::{MIN_ALLOWANCE, Request, StakeOp};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
+use wizefs_storage::chain::consensus::Consensus;
 
 pub(super) fn routes() -> Routes {
     let stake = |text| about(text).reply::<api::StakeReply>();
@@ -76,7 +74,7 @@ struct Freshness {
 impl Freshness {
     fn then<T>(&self, node: &Node, read: impl FnOnce() -> Result<T>) -> Result<T> {
         if self.newest {
-            Cluster::of(node).try_for_newest();
+            node.agreement.try_for_newest();
         }
         read()
     }
@@ -85,49 +83,49 @@ impl Freshness {
 type Shared = State<Arc<Node>>;
 
 async fn show(State(node): Shared, QueryParams(wanted): QueryParams<Freshness>) -> Response {
-    answer(move || wanted.then(&node, || Stake::of(&node).show())).await
+    answer(move || wanted.then(&node, || node.stake.show())).await
 }
 
 async fn lock(State(node): Shared, sent: Sent) -> Response {
     answer(move || match sent.json::<api::NewStake>()?.amount {
         0 => Err(Error::new(Kind::Usage, "a stake has at least one coin")),
-        amount => Stake::of(&node).lock(amount),
+        amount => node.stake.lock(amount),
     })
     .await
 }
 
 async fn give_up(State(node): Shared, QueryParams(query): QueryParams<Forced>) -> Response {
-    answer(move || Stake::of(&node).give_up(query.force)).await
+    answer(move || node.stake.give_up(query.force)).await
 }
 
 async fn vote_again(State(node): Shared) -> Response {
-    answer(move || Cluster::of(&node).vote_again().and_then(|()| Stake::of(&node).show())).await
+    answer(move || node.cluster.vote_again().and_then(|()| node.stake.show())).await
 }
 
 async fn list(State(node): Shared, QueryParams(wanted): QueryParams<Freshness>) -> Response {
-    answer(move || wanted.then(&node, || Requests::of(&node).list())).await
+    answer(move || wanted.then(&node, || node.requests.list())).await
 }
 
 async fn request_allowance(State(node): Shared, sent: Sent) -> Response {
     answer(move || match sent.json::<api::NewAllowance>()?.allowance {
         ..MIN_ALLOWANCE => Err(Error::new(Kind::Usage, "an allowance has at least 1 MiB")),
-        bytes => Requests::of(&node).make(Request::Stake(StakeOp::Allowance(bytes))),
+        bytes => node.requests.make(Request::Stake(StakeOp::Allowance(bytes))),
     })
     .await
 }
 
 async fn agree(State(node): Shared, uri: Uri) -> Response {
-    answer(move || Requests::of(&node).answer(&String::from_utf8_lossy(&segment(&uri, 2)), true)).await
+    answer(move || node.requests.answer(&String::from_utf8_lossy(&segment(&uri, 2)), true)).await
 }
 
 async fn take_back(State(node): Shared, uri: Uri) -> Response {
-    answer(move || Requests::of(&node).answer(&String::from_utf8_lossy(&segment(&uri, 2)), false)).await
+    answer(move || node.requests.answer(&String::from_utf8_lossy(&segment(&uri, 2)), false)).await
 }
 
 async fn show_readers(State(node): Shared, uri: Uri, QueryParams(wanted): QueryParams<Freshness>) -> Response {
-    answer(move || wanted.then(&node, || Readers::of(&node).show(&bucket_at(&uri, 2)?))).await
+    answer(move || wanted.then(&node, || node.readers.show(&bucket_at(&uri, 2)?))).await
 }
 
 async fn set_readers(State(node): Shared, uri: Uri, sent: Sent) -> Response {
-    answer(move || Readers::of(&node).set(&bucket_at(&uri, 2)?, &sent.json::<api::NewReaders>()?.readers)).await
+    answer(move || node.homes.set_readers(&bucket_at(&uri, 2)?, &sent.json::<api::NewReaders>()?.readers)).await
 }

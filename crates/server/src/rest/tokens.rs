@@ -1,21 +1,21 @@
 //! Routes for tokens, and the one that strangers may use.
 
-use super::Tokens;
-use crate::api::{self, TokenAction};
-use crate::error::{Error, Kind, Result};
-use crate::features::evidence::{self, Anchor};
-use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, segment};
-use crate::node::Node;
+use crate::http::{answer, segment};
 use axum::extract::State;
 use axum::http::{HeaderValue, Uri, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, TokenAction};
+use wizefs_audit::evidence::{self, Anchor};
 use wizefs_ledger::TokenId;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 pub(crate) fn routes() -> Routes {
     let changes = |summary| about(summary).body::<api::TokenRequest>().reply::<api::TokenChanged>();
@@ -100,28 +100,26 @@ fn id_in(uri: &Uri) -> Result<TokenId> {
 }
 
 async fn list(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<TokensQuery>) -> Response {
-    answer(move || {
-        Tokens::of(&node).tokens(query.owner.as_deref(), query.after.as_deref().map(id_of).transpose()?, query.n)
-    })
-    .await
+    answer(move || node.tokens.tokens(query.owner.as_deref(), query.after.as_deref().map(id_of).transpose()?, query.n))
+        .await
 }
 
 async fn mint(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    answer(move || Tokens::of(&node).mint(&sent.json()?)).await
+    answer(move || node.tokens.mint(&sent.json()?)).await
 }
 
 async fn show(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Tokens::of(&node).token(&id_in(&uri)?)).await
+    answer(move || node.tokens.token(&id_in(&uri)?)).await
 }
 
 async fn events(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Tokens::of(&node).token_events(&id_in(&uri)?)).await
+    answer(move || node.tokens.token_events(&id_in(&uri)?)).await
 }
 
 async fn proof(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     let prove = move || {
-        let mut proof = Tokens::of(&node).prove_token(&id_in(&uri)?)?;
-        let confirmed = evidence::finish(&node, &mut [&mut proof], Anchor::usual(&node)?)?;
+        let mut proof = node.tokens.prove_token(&id_in(&uri)?)?;
+        let confirmed = evidence::finish(&node.evidence, &mut [&mut proof], Anchor::usual(&node.witnesses)?)?;
         Ok(evidence::text_reply(proof, &confirmed.warnings))
     };
     blocking(prove).await.into_response()
@@ -129,18 +127,18 @@ async fn proof(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 
 async fn change(action: TokenAction, State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
-        let (tokens, request): (_, api::TokenRequest) = (Tokens::of(&node), sent.json_or_default()?);
-        let reply = tokens.change_token(&id_in(&uri)?, action, &request)?;
+        let request: api::TokenRequest = sent.json_or_default()?;
+        let reply = node.tokens.change_token(&id_in(&uri)?, action, &request)?;
         let to = request.to.filter(|_| matches!(action, TokenAction::Give));
         let pending = api::unless_final(reply.sent.block);
-        Ok(api::Warned::new(reply, to.and_then(|to| tokens.receiver_warning(&to).ok()?)).listing(pending))
+        Ok(api::Warned::new(reply, to.and_then(|to| node.tokens.receiver_warning(&to).ok()?)).listing(pending))
     })
     .await
 }
 
 async fn receiver(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     answer(move || {
-        let warning = Tokens::of(&node).receiver_warning(&String::from_utf8_lossy(&segment(&uri, 2)))?;
+        let warning = node.tokens.receiver_warning(&String::from_utf8_lossy(&segment(&uri, 2)))?;
         let reply = api::TokenReceiver { v: api::V, can_use: warning.is_none() };
         Ok(api::Warned::plain(reply).listing(warning))
     })
@@ -148,7 +146,7 @@ async fn receiver(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 }
 
 async fn prepare(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
-    answer(move || Tokens::of(&node).prepare_token(&id_in(&uri)?, &sent.json()?)).await
+    answer(move || node.tokens.prepare_token(&id_in(&uri)?, &sent.json()?)).await
 }
 
 /// Answer a stranger who asks for the token with this id.
@@ -158,7 +156,7 @@ pub(crate) async fn public(node: Arc<Node>, id: String) -> Response {
         Kind::NotFound => error,
         _ => Error::new(Kind::Failed, "the token cannot be read"),
     };
-    let mut reply = answer(move || Tokens::of(&node).public_token(&id_of(&id)?).map_err(discreet)).await;
+    let mut reply = answer(move || node.tokens.public_token(&id_of(&id)?).map_err(discreet)).await;
     reply.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     reply
 }

@@ -1,20 +1,26 @@
 //! `/v1` routes that only the interface needs.
 
-use super::archive::ZIP;
-use super::{Ui, assets};
-use crate::api;
-use crate::http::access::{Caller, Need};
+use super::RouteState;
+use crate::http::access::Asker;
 use crate::http::auth::{InPerson, Owner};
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, bucket_at, download_results, json, segment};
-use crate::node::Node;
+use crate::http::{answer, bucket_at, download_results, segment};
+use crate::ui::archive::Selection;
+use crate::ui::archive::ZIP;
+use crate::ui::assets;
+use axum::Extension;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api as api;
+use wizefs_api::error::Result;
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
 
 pub(crate) fn routes() -> Routes {
     let change = about("Change settings, and keep them in node.conf").body::<api::SettingsChange>();
@@ -106,19 +112,24 @@ fn routes_of_other_processes() -> Routes {
         )
 }
 
-async fn offer(State(node): State<Arc<Node>>, caller: Caller, sent: Sent) -> Response {
+async fn offer(
+    State(node): State<Arc<Node>>,
+    Extension(state): Extension<Arc<RouteState>>,
+    Asker(caller): Asker,
+    sent: Sent,
+) -> Response {
     let address = |id| api::DownloadAddress { v: api::V, url: format!("/v1/downloads/archives/{id}") };
     answer(move || {
         let new: api::NewArchive = sent.json()?;
-        caller.require(&node, Need::ReadFiles, Some(&new.bucket))?;
-        Ui::of(&node).offer_archive(&caller, new).map(address)
+        caller.require(&node.access, Need::ReadFiles, Some(&new.bucket))?;
+        state.archives.add(&caller, Selection::of(&node, &caller, new)?).map(address)
     })
     .await
 }
 
-async fn archive(State(node): State<Arc<Node>>, uri: Uri) -> Response {
+async fn archive(State(node): State<Arc<Node>>, Extension(state): Extension<Arc<RouteState>>, uri: Uri) -> Response {
     let id = segment(&uri, 3);
-    match Ui::of(&node).state.archives.take(&node, &id) {
+    match state.archives.take(&node, &id) {
         Ok((selection, caller)) => {
             let reply = async { selection.reply(Arc::clone(&node), caller.clone()) };
             download_results::track(&node, &caller, &id, reply).await
@@ -130,37 +141,37 @@ async fn archive(State(node): State<Arc<Node>>, uri: Uri) -> Response {
 async fn label(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let new: api::NewLabel = sent.json()?;
-        Ui::of(&node).set_label(&bucket_at(&uri, 2)?, &new.label).map(|()| new)
+        node.ui.set_label(&bucket_at(&uri, 2)?, &new.label).map(|()| new)
     })
     .await
 }
 
 async fn samples(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(Ui::of(&node).samples())).await
+    answer(move || Ok(node.ui.samples())).await
 }
 
 async fn doctor(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ui::of(&node).doctor(false)).await
+    answer(move || node.ui.doctor(false)).await
 }
 
 async fn fix(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ui::of(&node).doctor(true)).await
+    answer(move || node.ui.doctor(true)).await
 }
 
 async fn settings(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(Ui::of(&node).settings())).await
+    answer(move || Ok(node.ui.settings())).await
 }
 
 async fn set_relay(State(node): State<Arc<Node>>, _: InPerson, sent: Sent) -> Response {
-    answer(move || Ui::of(&node).set_relay(Some(&sent.json()?))).await
+    answer(move || node.ui.set_relay(Some(&sent.json()?))).await
 }
 
 async fn remove_relay(State(node): State<Arc<Node>>, _: InPerson) -> Response {
-    answer(move || Ui::of(&node).set_relay(None)).await
+    answer(move || node.ui.set_relay(None)).await
 }
 
 async fn change_settings(State(node): State<Arc<Node>>, sent: Sent) -> Response {
-    answer(move || node.change_settings(&sent.json()?).map(|()| Ui::of(&node).settings())).await
+    answer(move || node.lifecycle.change_settings(&sent.json()?).map(|()| node.ui.settings())).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -171,16 +182,16 @@ struct PlacesQuery {
 }
 
 async fn places(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<PlacesQuery>) -> Response {
-    answer(move || Ui::of(&node).places(&query.path)).await
+    answer(move || node.ui.places(&query.path)).await
 }
 
 async fn rescue(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Response {
-    answer(move || Ui::of(&node).rescue(&sent.json()?)).await
+    answer(move || node.ui.rescue(&sent.json()?)).await
 }
 
-async fn rehearse(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> crate::error::Result<Response> {
+async fn rehearse(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Result<Response> {
     let request: api::NewRescue = sent.json()?;
-    Ok(api::lines::lines(move |lines| Ui::of(&node).rehearse(&request, lines)))
+    Ok(api::lines::lines(move |lines| node.ui.rehearse(&request, lines)))
 }
 
 async fn join(State(node): State<Arc<Node>>, sent: Sent) -> Response {
@@ -188,7 +199,7 @@ async fn join(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         Ok(request) => request,
         Err(error) => return error.into_response(),
     };
-    match Ui::of(&node).join(&request).await {
+    match node.ui.join(&request).await {
         Ok(begun) => json(&begun),
         Err(error) => error.into_response(),
     }

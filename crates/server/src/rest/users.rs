@@ -1,21 +1,20 @@
 //! `/v1/users`: tokens with names, and whether names are recorded.
 
-use crate::api;
-use crate::config::file::{self, Setting};
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::Offsite;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::auth::Owner;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
-use crate::node::Node;
-use crate::node::access::Presence;
-use crate::node::copies::Copies;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::config::file::{self, Setting};
+use wizefs_node::Node;
+use wizefs_storage::access::Presence;
+use wizefs_storage::access::caller::Need;
 
 pub(super) fn routes() -> Routes {
     let listed = |summary| about(summary).reply::<api::Users>();
@@ -36,7 +35,7 @@ fn name_in(uri: &Uri) -> String {
 }
 
 fn users(node: &Node) -> Result<api::Users> {
-    Ok(api::Users { v: api::V, record_who: node.attribution().is_on(), users: node.users().list()? })
+    Ok(api::Users { v: api::V, record_who: node.chain.attribution().is_on(), users: node.access.users().list()? })
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
@@ -46,14 +45,14 @@ async fn list(State(node): State<Arc<Node>>) -> Response {
 async fn record(State(node): State<Arc<Node>>, _: Owner, sent: Sent) -> Response {
     answer(move || {
         let api::RecordWho { record_who } = sent.json()?;
-        file::change(node.root().path(), &[Setting::RecordWho(record_who)])?;
-        node.attribution().switch(record_who);
+        file::change(node.root.path(), &[Setting::RecordWho(record_who)])?;
+        node.chain.attribution().switch(record_who);
         users(&node)
     })
     .await
 }
 
-async fn me(caller: Caller) -> Response {
+async fn me(Asker(caller): Asker) -> Response {
     answer(move || {
         let name = caller.token().map(|token| token.name.clone());
         let is_owner = caller.presence() == Presence::Owner;
@@ -66,11 +65,11 @@ async fn me(caller: Caller) -> Response {
 /// A mistyped bucket is refused, because the token would get a later bucket of that name.
 fn permissions_in(node: &Node, user: &str, sent: &Sent) -> Result<(api::Permissions, api::BucketIds)> {
     let permissions: api::Permissions = sent.json_or_default()?;
-    let earlier = node.users().named(user).map(|user| user.bucket_ids).unwrap_or_default();
+    let earlier = node.access.users().named(user).map(|user| user.bucket_ids).unwrap_or_default();
 
     let mut ids = api::BucketIds::new();
     for name in &permissions.buckets {
-        let present = Copies::of(node).known(name).map(|bucket| bucket.id.to_string());
+        let present = node.readers.known(name).map(|bucket| bucket.id.to_string());
         let id = match (earlier.get(name), present) {
             (Some(id), Ok(present)) if *id != present => {
                 let error =
@@ -88,7 +87,7 @@ fn permissions_in(node: &Node, user: &str, sent: &Sent) -> Result<(api::Permissi
 async fn add(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> Response {
     let name = name_in(&uri);
     answer(move || {
-        let token = node.users().add(&name, permissions_in(&node, &name, &sent)?)?;
+        let token = node.access.users().add(&name, permissions_in(&node, &name, &sent)?)?;
         Ok(api::UserToken { v: api::V, token, name })
     })
     .await
@@ -101,9 +100,9 @@ async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> R
         if sent.json_or_default::<serde_json::Value>()?["role"].is_null() {
             return Err(Error::new(Kind::Usage, "the token needs a role").without_hint());
         }
-        node.users().set(&name, permissions_in(&node, &name, &sent)?)?;
-        node.sessions().void_downloads();
-        Ok(api::Warned::new(users(&node)?, Offsite::of(&node).secure_restriction()))
+        node.access.users().set(&name, permissions_in(&node, &name, &sent)?)?;
+        node.access.sessions().void_downloads();
+        Ok(api::Warned::new(users(&node)?, node.offsite.secure_restriction()))
     })
     .await
 }
@@ -111,10 +110,10 @@ async fn set(State(node): State<Arc<Node>>, _: Owner, uri: Uri, sent: Sent) -> R
 async fn remove(State(node): State<Arc<Node>>, _: Owner, uri: Uri) -> Response {
     let name = name_in(&uri);
     answer(move || {
-        node.users().remove(&name)?;
-        node.sessions().end_of(&name);
-        node.sessions().void_downloads();
-        Ok(api::Warned::new(users(&node)?, Offsite::of(&node).secure_restriction()))
+        node.access.users().remove(&name)?;
+        node.access.sessions().end_of(&name);
+        node.access.sessions().void_downloads();
+        Ok(api::Warned::new(users(&node)?, node.offsite.secure_restriction()))
     })
     .await
 }

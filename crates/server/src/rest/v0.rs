@@ -3,21 +3,15 @@
 //! Bodies are read as JSON whatever their content type, because curl sends that of a form. Failures have its
 //! `{"data":{error,message,status,exitcode}}`, with a fitting HTTP status.
 
-use crate::api;
-use crate::error::Result;
-use crate::features::offsite::Offsite;
-use crate::http::access::{Caller, Need};
+use super::files;
+use super::v0_put::{Text, TextFile};
+use crate::http::access::Asker;
 use crate::http::body::{Sent, Upload};
 use crate::http::form::Form;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::places::place;
 use crate::http::v0_failure::failure;
-use crate::http::{blocking, bucket_at, content, json, rest_of};
-use crate::name::{BucketName, bucket_path};
-use crate::node::buckets::removal::Deletion;
-use crate::node::{Conditions, Node, PutOptions, WantedMounts};
-use crate::rest::files;
-use crate::rest::v0_put::{Text, TextFile};
+use crate::http::{bucket_at, content, rest_of};
 use axum::body::Body;
 use axum::extract::State as Extract;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
@@ -26,6 +20,16 @@ use serde::{Deserialize, Serialize};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use utoipa::ToSchema;
+use wizefs_admin::lifecycle::delete::Deletion;
+use wizefs_api as api;
+use wizefs_api::error::Result;
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::{Caller, Need};
+use wizefs_storage::files::PutOptions;
+use wizefs_storage::files::conditions::Conditions;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -138,38 +142,36 @@ async fn create(Extract(node): Extract<Arc<Node>>, sent: Sent) -> Response {
         let Named { data: Origin { origin } } = sent.json()?;
         let origin = BucketName::new(&origin)?;
         let request = api::Create::new(origin.clone());
-        node.create(&request, &mut |_| ControlFlow::Continue(()))?;
+        node.lifecycle.create(&request, &mut |_| ControlFlow::Continue(()))?;
         Ok(origin)
     });
     reply(made.await.map(|origin| (StatusCode::CREATED, success("Bucket was created!", &origin))))
 }
 
 async fn remove(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
-    on_bucket(uri, "Bucket was deleted!", move |name| {
-        Offsite::of(&node).delete_bucket(name, Deletion::default()).map(drop)
-    })
-    .await
+    on_bucket(uri, "Bucket was deleted!", move |name| node.offsite.delete_bucket(name, Deletion::default()).map(drop))
+        .await
 }
 
 async fn mount(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
     on_bucket(uri, "Bucket was mounted!", move |name| {
-        WantedMounts::of(&node).mount(name, &api::MountRequest::default()).map(drop)
+        node.mounts.mount_with_defaults(name, &api::MountRequest::default()).map(drop)
     })
     .await
 }
 
 async fn unmount(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
-    on_bucket(uri, "Bucket was unmounted!", move |name| node.unmount(name, false).map(drop)).await
+    on_bucket(uri, "Bucket was unmounted!", move |name| node.mounts.unmount(name, false).map(drop)).await
 }
 
 async fn state(Extract(node): Extract<Arc<Node>>, uri: Uri) -> Response {
-    let (created, mounted) = bucket_at(&uri, 1).map_or((false, false), |name| node.bucket_state(&name));
+    let (created, mounted) = bucket_at(&uri, 1).map_or((false, false), |name| node.buckets.bucket_state(&name));
     json(&State { success: true, created, mounted })
 }
 
 async fn put(
     Extract(node): Extract<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     headers: HeaderMap,
     content: Body,
@@ -196,13 +198,20 @@ fn put_text(
     let name = bucket_at(uri, 1)?;
     let file = TextFile::read(headers, upload)?;
     let path = bucket_path(file.name.as_bytes())?;
-    node.put(caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut file.content.as_bytes())?;
+    node.files.put(
+        caller,
+        &Conditions::default(),
+        &name,
+        &path,
+        PutOptions::default(),
+        &mut file.content.as_bytes(),
+    )?;
     Ok((name, file.name))
 }
 
 async fn put_file(
     Extract(node): Extract<Arc<Node>>,
-    caller: Caller,
+    Asker(caller): Asker,
     uri: Uri,
     headers: HeaderMap,
     content: Body,
@@ -223,7 +232,7 @@ async fn put_file(
     let mut upload = form.only_content();
     let put = blocking(move || {
         let stored = bucket_path(file.as_bytes()).and_then(|path| {
-            node.put(&caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut upload)
+            node.files.put(&caller, &Conditions::default(), &name, &path, PutOptions::default(), &mut upload)
         });
         upload.settle(stored)?;
         Ok((name, file))
@@ -235,7 +244,7 @@ fn uploaded(name: &BucketName, file: &str) -> Success {
     success(&format!("File {file} was upload to Bucket!"), name)
 }
 
-async fn fetch(Extract(node): Extract<Arc<Node>>, caller: Caller, uri: Uri, headers: HeaderMap) -> Response {
+async fn fetch(Extract(node): Extract<Arc<Node>>, Asker(caller): Asker, uri: Uri, headers: HeaderMap) -> Response {
     let target = bucket_at(&uri, 1).and_then(|name| Ok((name, bucket_path(&rest_of(&uri, 3))?)));
     match target {
         Ok((name, path)) => {
@@ -246,10 +255,10 @@ async fn fetch(Extract(node): Extract<Arc<Node>>, caller: Caller, uri: Uri, head
     }
 }
 
-async fn remove_file(Extract(node): Extract<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
+async fn remove_file(Extract(node): Extract<Arc<Node>>, Asker(caller): Asker, uri: Uri) -> Response {
     let removed = blocking(move || {
         let (name, path) = (bucket_at(&uri, 1)?, bucket_path(&rest_of(&uri, 3))?);
-        node.remove(&caller, &Conditions::default(), &name, &path)?;
+        node.files.remove(&caller, &Conditions::default(), &name, &path)?;
         Ok((name, path))
     });
     let reply_of = |(name, path)| (StatusCode::OK, success(&format!("File {path} was removed from Bucket!"), &name));

@@ -1,11 +1,11 @@
 //! The body of `POST /buckets/ORIGIN/put` of the predecessor: `{"data":{"name":"N","content":"C"}}`.
 
-use crate::error::{Error, Kind, Result};
 use axum::http::HeaderMap;
 use headers::{ContentLength, HeaderMapExt};
 use serde::{Deserialize, Serialize};
 use std::io::Read;
 use utoipa::ToSchema;
+use wizefs_api::error::{Error, Kind, Result};
 
 /// The largest body. Each upload has all of it in memory.
 const MAX_BYTES: u64 = 8 << 20;

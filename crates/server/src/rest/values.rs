@@ -2,15 +2,9 @@
 //!
 //! `curl -XPOST localhost:11000/key -d '{"user1": "batman"}'`. Every node answers requests and accepts new values.
 
-use super::Values;
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
-use crate::http::{answer, blocking, json, rest_of};
-use crate::node::Node;
-use crate::node::cluster::Cluster;
+use crate::http::{answer, rest_of};
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
@@ -19,6 +13,12 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use utoipa::{IntoParams, ToSchema};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::response::json;
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_storage::access::caller::Need;
 
 /// Keys and their values.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -95,7 +95,7 @@ async fn fetch(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): Quer
     let name = String::from_utf8_lossy(&key).into_owned();
     let found = blocking(move || match query.level.as_str() {
         "" | "default" | "stale" | "consistent" | "linearizable" => {
-            Values::of(&node).value(&key, matches!(query.level.as_str(), "consistent" | "linearizable"))
+            node.values.value(&key, matches!(query.level.as_str(), "consistent" | "linearizable"))
         }
         other => Err(Error::new(Kind::Usage, format!("{other:?} is not a level: leave it out, or use linearizable"))),
     });
@@ -109,7 +109,7 @@ async fn store(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     let stored = async {
         let Pairs(pairs) = sent.json()?;
         let pairs: Vec<_> = pairs.iter().map(|(key, value)| (key.as_bytes(), Some(value.as_bytes()))).collect();
-        if pairs.is_empty() { Ok(()) } else { Values::of(&node).set_values(&pairs).await }
+        if pairs.is_empty() { Ok(()) } else { node.values.set_values(&pairs).await }
     };
     empty(stored.await)
 }
@@ -120,7 +120,7 @@ async fn remove(State(node): State<Arc<Node>>, uri: Uri) -> Response {
     if key.first() == Some(&0xFF) {
         return Error::new(Kind::Refused, "keys that begin with the byte FF belong to wizefs").into_response();
     }
-    empty(Values::of(&node).set_values(&[(&key, None)]).await)
+    empty(node.values.set_values(&[(&key, None)]).await)
 }
 
 fn empty(done: Result<()>) -> Response {
@@ -156,7 +156,7 @@ struct MasterCheck {
 }
 
 async fn check(State(node): State<Arc<Node>>) -> Response {
-    json(&MasterCheck { check: Cluster::of(&node).is_master().to_string() })
+    json(&MasterCheck { check: node.agreement.is_master().to_string() })
 }
 
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -176,7 +176,7 @@ async fn status(State(node): State<Arc<Node>>) -> Response {
     answer(move || {
         let member =
             |line: &api::NodeLine| Member { id: line.name.clone(), address: line.address.clone().unwrap_or_default() };
-        let nodes = Cluster::of(&node).nodes().nodes;
+        let nodes = node.agreement.nodes().nodes;
         let is_leader = |line: &&api::NodeLine| line.role == api::NodeRole::Master;
         let me = nodes.iter().find(|line| line.own).map(member);
         Ok(Status {
@@ -205,7 +205,7 @@ async fn ping(State(node): State<Arc<Node>>, sent: Sent) -> Response {
         return (StatusCode::FORBIDDEN, json(&"auth required")).into_response();
     }
     answer(move || {
-        let (free, uptime) = node.free_space()?;
+        let (free, uptime) = node.inspector.free_space()?;
         Ok(Pong { free_storage: free >> 20, uptime: uptime.as_secs() })
     })
     .await

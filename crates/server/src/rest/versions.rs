@@ -1,23 +1,22 @@
 //! `/v1` routes about what this machine keeps of a bucket: its settings, its hold, its exclusions, and its packs.
 
-use crate::api::{self, Working, lines};
-use crate::error::{Error, Kind, Result};
-use crate::features::offsite::{ErasedIn, Offsite};
-use crate::http::access::Need;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{About, Changes, Routes, about};
 use crate::http::{answer, bucket_at, rest_of};
-use crate::name::bucket_path;
-use crate::node::Node;
-use crate::node::copies::Copies;
-use crate::node::exclusions::Excluder;
-use crate::node::versions::{Holds, Selection, Versions};
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::bucket_path;
+use wizefs_api::{self as api, Working, lines};
+use wizefs_backup::ErasedIn;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
+use wizefs_storage::files::exclusions::Excluder;
+use wizefs_storage::versions::forget::Selection;
 
 pub(super) fn routes() -> Routes {
     let held = |summary| about(summary).reply::<api::HoldReply>();
@@ -85,62 +84,63 @@ fn about_forget() -> About {
 }
 
 async fn show(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Versions::of(&node).show(&bucket_at(&uri, 2)?)).await
+    answer(move || node.retention.show(&bucket_at(&uri, 2)?)).await
 }
 
 async fn configure(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     lines::working(move |watch| {
         let request: api::VersionsRequest = sent.json()?;
         let name = bucket_at(&uri, 2)?;
-        let reply = Versions::of(&node).configure(&name, &request, watch)?;
-        Copies::of(&node).state_settings()?;
-        node.seal_unless_stalled()?;
+        let reply = node.retention.configure(&name, &request, watch)?;
+        node.holders.state_settings()?;
+        node.chain.seal_unless_stalled()?;
 
         let nearly_full = reply.state.hold_warning(&name).filter(|_| request.space.is_some());
         let is_raised = request.mode.is_some_and(|mode| mode != reply.state.mode);
-        let raised = is_raised.then(|| crate::warning::backup_needs_current(&name));
+        let raised = is_raised.then(|| wizefs_api::warning::backup_needs_current(&name));
         Ok(api::Warned::plain(reply).listing(raised).listing(nearly_full))
     })
     .await
 }
 
 async fn hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Holds::of(&node).show(&bucket_at(&uri, 2)?)).await
+    answer(move || node.retention.show_hold(&bucket_at(&uri, 2)?)).await
 }
 
 /// Any machine may begin a hold, because the home may be the one that is in question.
 async fn begin_hold(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
-        let reply = Holds::of(&node).set(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))?;
-        Ok(reply.listing(Offsite::of(&node).secure_restriction()))
+        let reply = node.retention.set_hold(&bucket_at(&uri, 2)?, Some(&sent.json::<api::HoldRequest>()?.reason))?;
+        Ok(reply.listing(node.offsite.secure_restriction()))
     })
     .await
 }
 
 async fn end_hold(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Holds::of(&node).set(&bucket_at(&uri, 2)?, None)).await
+    answer(move || node.retention.set_hold(&bucket_at(&uri, 2)?, None)).await
 }
 
 async fn exclusions(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Excluder::of(&node, &bucket_at(&uri, 2)?).show()).await
+    answer(move || Excluder::of(&node.files, &bucket_at(&uri, 2)?).show()).await
 }
 
 async fn exclude(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let name = bucket_at(&uri, 2)?;
-        let reply = Excluder::of(&node, &name).change(&sent.json()?)?;
-        let excluded = (reply.excluded_files > 0).then(|| crate::warning::files_excluded(&name, reply.excluded_files));
+        let reply = Excluder::of(&node.files, &name).change(&sent.json()?)?;
+        let excluded =
+            (reply.excluded_files > 0).then(|| wizefs_api::warning::files_excluded(&name, reply.excluded_files));
         Ok(api::Warned::plain(reply).listing(excluded))
     })
     .await
 }
 
 async fn check(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    lines::working(move |watch| Versions::of(&node).check(&bucket_at(&uri, 2)?, watch)).await
+    lines::working(move |watch| node.versions.check(&bucket_at(&uri, 2)?, watch)).await
 }
 
 async fn reindex(State(node): State<Arc<Node>>, uri: Uri) -> Response {
-    answer(move || Versions::of(&node).reindex(&bucket_at(&uri, 2)?)).await
+    answer(move || node.versions.reindex(&bucket_at(&uri, 2)?)).await
 }
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -170,11 +170,11 @@ async fn forget(
         if selection.by.is_some() && selection.since.is_none() {
             return Err(Error::new(Kind::Usage, "by needs since"));
         }
-        let of_machines =
-            if query.dry_run { Vec::new() } else { Versions::of(&node).check_erasure(&name, query.force)? };
+        let of_machines = if query.dry_run { Vec::new() } else { node.retention.check_erasure(&name, query.force)? };
         let api::Warned { reply, warning_list: behind } =
-            Versions::of(&node).forget_contents((&name, &path), (selection, query.dry_run), watch)?;
-        Ok(Offsite::of(&node)
+            node.retention.forget_contents((&name, &path), (selection, query.dry_run), watch)?;
+        Ok(node
+            .offsite
             .after_erasure(reply, query.dry_run, Some(ErasedIn { name: &name, is_deleted: false }))
             .listing(of_machines)
             .listing(behind)

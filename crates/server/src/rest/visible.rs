@@ -2,10 +2,10 @@
 //!
 //! Each function names all fields or variants, so that a new one cannot slip through.
 
-use crate::api::{BucketStatus, Buckets, Event, Status, Synced};
-use crate::http::access::{Caller, Need};
-use crate::name::BucketName;
-use crate::node::Node;
+use wizefs_api::name::BucketName;
+use wizefs_api::{BucketStatus, Buckets, Event, Status, Synced};
+use wizefs_node::Node;
+use wizefs_storage::access::caller::{Caller, Need};
 
 pub(super) fn status(node: &Node, caller: &Caller, mut reply: Status) -> Status {
     if !caller.is_filtered() {
@@ -26,11 +26,11 @@ pub(super) fn status(node: &Node, caller: &Caller, mut reply: Status) -> Status 
         problems,
     } = &mut reply;
     keep_readable(node, caller, buckets);
-    requests.retain(|name, _| caller.can_read(node, name));
-    not_recording.retain(|stopped| caller.can_read(node, &stopped.bucket));
+    requests.retain(|name, _| caller.can_read(&node.access, name));
+    not_recording.retain(|stopped| caller.can_read(&node.access, &stopped.bucket));
 
     // These texts can name any bucket.
-    if !caller.allows(node, Need::Monitor, None) {
+    if !caller.allows(&node.access, Need::Monitor, None) {
         state.problem = state.problem.as_ref().map(|_| "the node has a problem, which its owner can see".to_owned());
         witnesses.clear();
         *shard = None;
@@ -43,15 +43,15 @@ pub(super) fn status(node: &Node, caller: &Caller, mut reply: Status) -> Status 
 pub(super) fn buckets(node: &Node, caller: &Caller, mut reply: Buckets) -> Buckets {
     let Buckets { v: _, buckets, not_recording, not_imported, mounted_elsewhere, labels } = &mut reply;
     keep_readable(node, caller, buckets);
-    not_recording.retain(|one| caller.can_read(node, &one.bucket));
-    not_imported.retain(|one| !caller.has_account() && caller.can_read(node, &one.bucket));
-    mounted_elsewhere.retain(|one| caller.can_read(node, &one.bucket));
-    labels.retain(|name, _| caller.can_read(node, name));
+    not_recording.retain(|one| caller.can_read(&node.access, &one.bucket));
+    not_imported.retain(|one| !caller.has_account() && caller.can_read(&node.access, &one.bucket));
+    mounted_elsewhere.retain(|one| caller.can_read(&node.access, &one.bucket));
+    labels.retain(|name, _| caller.can_read(&node.access, name));
     reply
 }
 
 fn keep_readable(node: &Node, caller: &Caller, buckets: &mut Vec<BucketStatus>) {
-    buckets.retain(|bucket| caller.can_read(node, &bucket.origin));
+    buckets.retain(|bucket| caller.can_read(&node.access, &bucket.origin));
     for bucket in buckets.iter_mut().filter(|_| caller.has_account()) {
         bucket.hashing.clear();
         bucket.snapshot.iter_mut().for_each(|snapshot| snapshot.unsure.clear());
@@ -73,7 +73,7 @@ pub(super) fn hide_details(problem: &mut String) {
 pub(super) fn unfinished_files(node: &Node, caller: &Caller, mut reply: Synced) -> Synced {
     for file in reply.open_writers.iter_mut().chain(&mut reply.hashing) {
         let name = file.split('/').next().unwrap_or_default();
-        if !BucketName::new(name).is_ok_and(|name| caller.allows(node, Need::Read, Some(&name))) {
+        if !BucketName::new(name).is_ok_and(|name| caller.allows(&node.access, Need::Read, Some(&name))) {
             *file = format!("{name}/");
         }
     }
@@ -86,15 +86,15 @@ pub(super) fn is_event_visible(node: &Node, caller: &Caller, event: &Event) -> b
     }
 
     match event {
-        Event::Block(_) => caller.allows(node, Need::Monitor, None),
+        Event::Block(_) => caller.allows(&node.access, Need::Monitor, None),
         Event::Transaction(line) => match &line.bucket {
-            Some(name) => BucketName::new(name).is_ok_and(|name| caller.can_read_at(node, &name, line.index)),
-            None => caller.allows(node, Need::Read, None),
+            Some(name) => BucketName::new(name).is_ok_and(|name| caller.can_read_at(&node.access, &name, line.index)),
+            None => caller.allows(&node.access, Need::Read, None),
         },
-        Event::Mount(event) => caller.can_read(node, &event.bucket),
-        Event::Unmount(event) => caller.can_read(node, &event.bucket),
-        Event::Verify(event) => caller.allows(node, Need::Read, Some(&event.bucket)),
-        Event::Import(event) => caller.allows(node, Need::Read, Some(&event.bucket)),
+        Event::Mount(event) => caller.can_read(&node.access, &event.bucket),
+        Event::Unmount(event) => caller.can_read(&node.access, &event.bucket),
+        Event::Verify(event) => caller.allows(&node.access, Need::Read, Some(&event.bucket)),
+        Event::Import(event) => caller.allows(&node.access, Need::Read, Some(&event.bucket)),
         Event::Message(_) => false,
     }
 }

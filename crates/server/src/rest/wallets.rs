@@ -1,23 +1,20 @@
 //! `/v1` routes for the wallets that the node keeps, and for looking through blocks and transactions.
 
-use crate::api;
-use crate::api::lines;
-use crate::error::{Error, Kind};
-use crate::features::shards::Shards;
-use crate::features::tokens::Tokens;
-use crate::http::access::{Caller, Need};
+use crate::http::access::Asker;
 use crate::http::body::{QueryParams, Sent};
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
-use crate::node::Node;
-use crate::warning;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::IntoParams;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::{self as api, lines, warning};
 use wizefs_ledger::AddressHash;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
 
 pub(super) fn routes() -> Routes {
     Routes::new()
@@ -85,18 +82,21 @@ fn name_in(uri: &Uri) -> String {
 }
 
 async fn heads(State(node): State<Arc<Node>>, QueryParams(query): QueryParams<HeadsQuery>) -> Response {
-    answer(move || node.heads(query.before, query.n.unwrap_or(50).min(1000))).await
+    answer(move || node.log.heads(query.before, query.n.unwrap_or(50).min(1000))).await
 }
 
-async fn transaction(State(node): State<Arc<Node>>, caller: Caller, uri: Uri) -> Response {
-    answer(move || node.transaction(&caller, &name_in(&uri))).await
+async fn transaction(State(node): State<Arc<Node>>, Asker(caller): Asker, uri: Uri) -> Response {
+    answer(move || node.log.transaction(&caller, &name_in(&uri))).await
 }
 
 async fn create(State(node): State<Arc<Node>>, sent: Sent) -> Response {
     answer(move || {
         let wanted: api::NewWallet = sent.json()?;
         let passphrase = wanted.passphrase.as_deref().filter(|text| !text.is_empty());
-        Ok(crate::http::warn_if_weak(node.create_wallet(&wanted.name, passphrase)?, passphrase.map(str::as_bytes)))
+        Ok(crate::http::warn_if_weak(
+            node.wallets.create_wallet(&wanted.name, passphrase)?,
+            passphrase.map(str::as_bytes),
+        ))
     })
     .await
 }
@@ -105,17 +105,17 @@ async fn send(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
         let api::SendRequest { to, amount, passphrase } = sent.json()?;
         let to: AddressHash = to.parse().map_err(|_| Error::new(Kind::Usage, "the address is not valid"))?;
-        Tokens::of(&node).check_payee(&to)?;
-        node.send_from(&name_in(&uri), to, amount, passphrase.as_deref())
+        node.tokens.check_payee(&to)?;
+        node.wallets.send_from(&name_in(&uri), to, amount, passphrase.as_deref())
     })
     .await
 }
 
 async fn rotate(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response {
     answer(move || {
-        let rotated = node.rotate(&name_in(&uri), &sent.json_or_default()?)?;
+        let rotated = node.wallets.rotate(&name_in(&uri), &sent.json_or_default()?)?;
         let pending = rotated.sent.block.is_none().then(warning::old_key_valid);
-        let unpassed = Shards::of(&node).pass_handovers();
+        let unpassed = node.shards.pass_handovers();
         Ok(api::Warned::new(rotated, unpassed).listing(pending))
     })
     .await
@@ -123,7 +123,7 @@ async fn rotate(State(node): State<Arc<Node>>, uri: Uri, sent: Sent) -> Response
 
 async fn log(State(node): State<Arc<Node>>, uri: Uri, QueryParams(query): QueryParams<WalletLogQuery>) -> Response {
     lines::lines(move |lines| {
-        for line in node.wallet_log(&name_in(&uri), query.n.unwrap_or(100))? {
+        for line in node.wallets.wallet_log(&name_in(&uri), query.n.unwrap_or(100))? {
             if lines.line(&line).is_break() {
                 break;
             }

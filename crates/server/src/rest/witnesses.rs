@@ -1,18 +1,16 @@
 //! Routes for witnesses.
 
-use super::Witnesses;
-use crate::api;
-use crate::features::offsite::Offsite;
-use crate::http::access::Need;
 use crate::http::auth::InPerson;
 use crate::http::body::Sent;
 use crate::http::openapi::{Changes, Routes, about};
 use crate::http::{answer, segment};
-use crate::node::Node;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_node::Node;
+use wizefs_storage::access::caller::Need;
 
 pub(crate) fn routes() -> Routes {
     let listed = |summary| about(summary).reply::<api::Witnesses>();
@@ -48,31 +46,30 @@ fn name_in(uri: &Uri) -> String {
 }
 
 async fn list(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Witnesses::of(&node).list()).await
+    answer(move || node.witnesses.list()).await
 }
 
 async fn ask(State(node): State<Arc<Node>>) -> Response {
     answer(move || {
-        let witnesses = Witnesses::of(&node);
-        witnesses.ask_now(&witnesses.all()?)?;
-        let unsent = Offsite::of(&node).secure_log();
-        Ok(api::Warned::new(witnesses.list()?, unsent))
+        node.witnesses.ask_now(&node.witnesses.all()?)?;
+        let unsent = node.offsite.secure_log();
+        Ok(api::Warned::new(node.witnesses.list()?, unsent))
     })
     .await
 }
 
 async fn add(State(node): State<Arc<Node>>, _: InPerson, uri: Uri, sent: Sent) -> Response {
-    answer(move || Witnesses::of(&node).add(&name_in(&uri), &sent.json_or_default()?)).await
+    answer(move || node.witnesses.add(&name_in(&uri), &sent.json_or_default()?)).await
 }
 
 async fn remove(State(node): State<Arc<Node>>, _: InPerson, uri: Uri) -> Response {
-    answer(move || Witnesses::of(&node).remove(&name_in(&uri))).await
+    answer(move || node.witnesses.remove(&name_in(&uri))).await
 }
 
 async fn policy(State(node): State<Arc<Node>>) -> Response {
-    answer(move || Ok(api::NodePolicy { v: api::V, policy: Witnesses::of(&node).policy()? })).await
+    answer(move || Ok(api::NodePolicy { v: api::V, policy: node.witnesses.policy()? })).await
 }
 
 async fn cosign(State(node): State<Arc<Node>>, _: InPerson, sent: Sent) -> Response {
-    answer(move || Witnesses::of(&node).witness_for(&sent.json()?)).await
+    answer(move || node.mail.witness_for(&sent.json()?)).await
 }

@@ -1,24 +1,24 @@
 //! Several files and folders as one zip archive, for a download. Each byte is compared with the ledger, as in that of one file.
 
-use super::Ui;
-use crate::api::{self, PackageFile, lines};
-use crate::error::{Error, Kind, Result};
 use crate::http::content::disposition;
-use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
-use crate::node::access::{Action, Caller};
-use crate::node::files::existing;
-use crate::package::sink::{Archive, Sink};
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use std::io::{self, Write};
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, PackageFile, lines};
+use wizefs_evidence::package::sink::Archive;
+use wizefs_evidence::package::sink::Sink;
 use wizefs_fs::{BucketPath, Found, FoundKind};
+use wizefs_node::Node;
+use wizefs_storage::access::{Action, Caller};
+use wizefs_storage::files::existing;
 
-pub(super) const ZIP: &str = "application/zip";
+pub(crate) const ZIP: &str = "application/zip";
 
 /// What an archive has.
-pub(super) struct Selection {
+pub(crate) struct Selection {
     bucket: BucketName,
     /// The names in the archive begin behind so many bytes of the paths.
     start: usize,
@@ -27,14 +27,14 @@ pub(super) struct Selection {
     entries: Vec<Found>,
 }
 
-impl Ui<'_> {
+impl Selection {
     /// Make the address of an archive. What can be checked is checked now, because a browser cannot say why a download has failed.
-    pub(super) fn offer_archive(
-        &self,
+    pub(crate) fn of(
+        node: &Node,
         caller: &Caller,
         api::NewArchive { bucket, folder, paths }: api::NewArchive,
-    ) -> Result<String> {
-        let (open, folder) = (self.node.bucket(&bucket)?, bucket_path(&folder.bytes())?);
+    ) -> Result<Selection> {
+        let (open, folder) = (node.buckets.bucket(&bucket)?, bucket_path(&folder.bytes())?);
         let (fs, start) = (open.fs()?, folder.as_bytes().len() + usize::from(!folder.is_root()));
         let list = |folder: &BucketPath| {
             open.check_access(caller, &fs, folder, Action::Read)?;
@@ -58,7 +58,7 @@ impl Ui<'_> {
         } else {
             &folder
         };
-        let label = self.labels([&bucket].into_iter()).remove(&bucket);
+        let label = node.ui.labels([&bucket].into_iter()).remove(&bucket);
         let whole = label.map_or_else(|| bucket.to_string(), |label| label.replace('/', "-"));
         let name = format!("{}.zip", if named.is_root() { whole } else { named.to_string() });
         let mut entries = Vec::new();
@@ -72,8 +72,8 @@ impl Ui<'_> {
         }
         drop(fs);
         entries.sort_unstable_by(|a, b| a.path.as_bytes().cmp(b.path.as_bytes()));
-        entries.iter().try_for_each(|found| expect_fit(self.node, &bucket, found))?;
-        self.state.archives.add(caller, Selection { bucket, start, name, entries })
+        entries.iter().try_for_each(|found| expect_fit(node, &bucket, found))?;
+        Ok(Selection { bucket, start, name, entries })
     }
 }
 
@@ -81,7 +81,7 @@ fn expect_fit(node: &Node, bucket: &BucketName, found: &Found) -> Result<()> {
     let is_text = |bytes: &[u8]| std::str::from_utf8(bytes).is_ok();
     let why = match found.kind {
         _ if !is_text(found.path.as_bytes()) || !found.target.as_deref().is_none_or(is_text) => "is not named in UTF-8",
-        FoundKind::File => return node.recorded(bucket, &found.path).map(drop),
+        FoundKind::File => return node.files.recorded(bucket, &found.path).map(drop),
         FoundKind::Directory | FoundKind::Symlink => return Ok(()),
         FoundKind::Special => "is not a file",
         FoundKind::Unreadable => "cannot be read",
@@ -90,7 +90,7 @@ fn expect_fit(node: &Node, bucket: &BucketName, found: &Found) -> Result<()> {
 }
 
 impl Selection {
-    pub(super) fn reply(self, node: Arc<Node>, caller: Caller) -> Response {
+    pub(crate) fn reply(self, node: Arc<Node>, caller: Caller) -> Response {
         let name = HeaderValue::from_str(&disposition(&self.name)).ok();
         let mut reply = lines::streamed(ZIP, move |lines| self.write(&node, &caller, Archive::plain(lines)));
         reply.headers_mut().extend(name.map(|field| (header::CONTENT_DISPOSITION, field)));
@@ -107,7 +107,7 @@ impl Selection {
                 archive.add_name(&name, Some(*mtime_ns), target.as_deref()).map_err(failed)?;
                 continue;
             }
-            let (recorded, content) = node.get_for(caller, &self.bucket, path)?;
+            let (recorded, content) = node.files.get_for(caller, &self.bucket, path)?;
             let file = PackageFile { name, max_size: recorded.stored.size, mtime_ns: Some(recorded.mtime_ns) };
             archive.begin(&file).map_err(failed)?;
             let mut pieces = content.all();

@@ -1,7 +1,5 @@
 //! `/ui/`: the web interface. Its files are built from `ui/src`, checked in, and compiled into the program.
 
-use crate::error::{Error, Kind};
-use crate::http::access::Need;
 use crate::http::openapi::{Routes, about};
 use crate::http::segment;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
@@ -10,37 +8,37 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Write;
 use std::sync::OnceLock;
+use wizefs_api::error::{Error, Kind};
+use wizefs_storage::access::caller::Need;
 
 /// A file of the interface: its name, its media type and its content.
 type File = (&'static str, &'static str, &'static [u8]);
 
 const FILES: [File; 13] = [
-    ("", "text/html; charset=utf-8", include_bytes!("../../../ui/dist/index.html")),
-    ("app.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/app.js")),
-    ("shared.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/shared.js")),
-    ("later.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/later.js")),
-    ("en.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/en.js")),
-    ("de.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/de.js")),
-    ("proof.js", "text/javascript; charset=utf-8", include_bytes!("../../../ui/dist/proof.js")),
-    ("app.css", "text/css; charset=utf-8", include_bytes!("../../../ui/dist/app.css")),
-    ("icon.svg", "image/svg+xml", include_bytes!("../../../ui/dist/icon.svg")),
-    ("manifest.json", "application/manifest+json", include_bytes!("../../../ui/dist/manifest.json")),
-    ("licences.txt", "text/plain; charset=utf-8", include_bytes!("../../../ui/dist/licences.txt")),
-    (CHECKER, "text/html; charset=utf-8", include_bytes!("../../../ui/dist/check.html")),
-    (OPENER, "text/html; charset=utf-8", include_bytes!("../../../ui/dist/open.html")),
+    ("", "text/html; charset=utf-8", include_bytes!("../../../../ui/dist/index.html")),
+    ("app.js", "text/javascript; charset=utf-8", include_bytes!("../../../../ui/dist/app.js")),
+    ("shared.js", "text/javascript; charset=utf-8", include_bytes!("../../../../ui/dist/shared.js")),
+    ("later.js", "text/javascript; charset=utf-8", include_bytes!("../../../../ui/dist/later.js")),
+    ("en.js", "text/javascript; charset=utf-8", include_bytes!("../../../../ui/dist/en.js")),
+    ("de.js", "text/javascript; charset=utf-8", include_bytes!("../../../../ui/dist/de.js")),
+    ("proof.js", "text/javascript; charset=utf-8", include_bytes!("../../../../ui/dist/proof.js")),
+    ("app.css", "text/css; charset=utf-8", include_bytes!("../../../../ui/dist/app.css")),
+    ("icon.svg", "image/svg+xml", include_bytes!("../../../../ui/dist/icon.svg")),
+    ("manifest.json", "application/manifest+json", include_bytes!("../../../../ui/dist/manifest.json")),
+    ("licences.txt", "text/plain; charset=utf-8", include_bytes!("../../../../ui/dist/licences.txt")),
+    (CHECKER, "text/html; charset=utf-8", include_bytes!("../../../../ui/dist/check.html")),
+    (OPENER, "text/html; charset=utf-8", include_bytes!("../../../../ui/dist/open.html")),
 ];
-
 /// The page that checks proofs without a node. It has its own policy, and is saved instead of shown.
-pub(crate) const CHECKER: &str = "check.html";
+pub const CHECKER: &str = "check.html";
 /// The same for the page that opens sealed files.
-pub(crate) const OPENER: &str = "open.html";
-
+pub const OPENER: &str = "open.html";
 /// What the page may do: load its own files, ask this node, and show previews, in which nothing runs.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' blob:; \
     media-src blob:; frame-src blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; manifest-src 'self'; \
     require-trusted-types-for 'script'";
 
-pub(super) fn routes() -> Routes {
+pub(crate) fn routes() -> Routes {
     let page = || about("The web interface").media("text/html").page();
     Routes::new().get("/ui", Need::Any, begin, page()).get("/ui/", Need::Any, serve, page()).get(
         "/ui/{file}",
@@ -51,7 +49,7 @@ pub(super) fn routes() -> Routes {
 }
 
 /// A page that `wizefs ui` saves.
-pub(crate) fn page(wanted: &str) -> &'static [u8] {
+pub fn page(wanted: &str) -> &'static [u8] {
     FILES.iter().find(|(name, ..)| *name == wanted).map_or(&[], |(.., content)| content)
 }
 

@@ -1,19 +1,21 @@
 //! [`Caller`]: the client of a request, or the node itself. There is none by default.
 
+use super::Access;
 use super::reach::can_reach;
-use crate::api::{Actor, BucketIds, Permissions, User, UserRole};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::who::{self, Account};
+use crate::chain::attribution;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::{Arc, LazyLock, OnceLock};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{Actor, BucketIds, Permissions, User, UserRole};
+use wizefs_datadir::accounts::Account;
 use wizefs_fs::Credentials;
+use wizefs_ledger::Ledger;
 
 /// What a request requires of its caller. A caller with an account has only the needs that say so.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Need {
+pub enum Need {
     /// Any role, also with an account. The handler leaves out what the caller may not see.
     Any,
     /// The health of the whole node.
@@ -38,7 +40,7 @@ pub(crate) enum Need {
 
 impl Need {
     /// The lowest role that has it.
-    pub(crate) fn role(self) -> UserRole {
+    pub fn role(self) -> UserRole {
         match self {
             Need::Any | Need::Monitor | Need::Metrics => UserRole::Monitor,
             Need::Read | Need::ReadFiles | Need::ReadSome => UserRole::Read,
@@ -54,7 +56,7 @@ impl Need {
 
 /// How sure the node is that the owner is asking in person.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Presence {
+pub enum Presence {
     /// It may be any program.
     None,
     /// A session of the interface that somebody with the owner's rights has opened.
@@ -65,7 +67,7 @@ pub(crate) enum Presence {
 
 /// Who is asking, and what they may do. It is cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Caller(Arc<Details>);
+pub struct Caller(Arc<Details>);
 
 #[derive(Debug)]
 struct Details {
@@ -95,24 +97,24 @@ impl Details {
 
 impl Caller {
     /// The node itself, for its background work and for the files that it keeps for its features.
-    pub(crate) fn node() -> &'static Caller {
+    pub fn node() -> &'static Caller {
         static NODE: LazyLock<Caller> = LazyLock::new(|| Caller::owner(Actor::via("command"), Presence::Owner));
         &NODE
     }
 
     /// A client that has proven the owner's rights without a named token.
-    pub(crate) fn owner(actor: Actor, presence: Presence) -> Caller {
+    pub fn owner(actor: Actor, presence: Presence) -> Caller {
         Caller(Arc::new(Details { presence, ..Details::new(actor, Some(UserRole::Owner)) }))
     }
 
     /// An account of this machine that is admitted without a token. It has at most the role `write`, for that account.
-    pub(crate) fn of_account(uid: u32, actor: Actor) -> Caller {
+    pub fn of_account(uid: u32, actor: Actor) -> Caller {
         let account = Some(AccountId::Number(uid));
         Caller(Arc::new(Details { account, ..Details::new(actor, Some(UserRole::Write)) }))
     }
 
     /// A client with a named token. With an account, it is never the owner.
-    pub(crate) fn of_token(token: User, actor: Actor) -> Caller {
+    pub fn of_token(token: User, actor: Actor) -> Caller {
         let account = token.permissions.account.clone().map(AccountId::Name);
         let (role, presence) = match token.permissions.role {
             UserRole::Owner if account.is_some() => (UserRole::Write, Presence::None),
@@ -123,7 +125,7 @@ impl Caller {
     }
 
     /// The client of another machine of the cluster, which has stated its [`Caller::limits`].
-    pub(crate) fn forwarded(actor: Actor, limits: Option<Permissions>) -> Caller {
+    pub fn forwarded(actor: Actor, limits: Option<Permissions>) -> Caller {
         let Some(permissions) = limits else { return Caller::owner(actor, Presence::None) };
         let (name, added) = (actor.user.clone().unwrap_or_default(), String::new());
         let token = User { name, added, removed: false, expired: false, permissions, bucket_ids: BucketIds::new() };
@@ -131,34 +133,34 @@ impl Caller {
     }
 
     /// A client that has not logged in.
-    pub(crate) fn stranger() -> Caller {
+    pub fn stranger() -> Caller {
         Caller(Arc::new(Details::new(Actor::via("rest"), None)))
     }
 
-    pub(crate) fn actor(&self) -> &Actor {
+    pub fn actor(&self) -> &Actor {
         &self.0.actor
     }
 
-    pub(crate) fn token(&self) -> Option<&User> {
+    pub fn token(&self) -> Option<&User> {
         self.0.token.as_ref()
     }
 
-    pub(crate) fn presence(&self) -> Presence {
+    pub fn presence(&self) -> Presence {
         self.0.presence
     }
 
     /// Whether it may destroy contents that have no version, and see all buckets.
-    pub(crate) fn is_owner(&self) -> bool {
+    pub fn is_owner(&self) -> bool {
         self.0.role == Some(UserRole::Owner)
     }
 
     /// Whether some buckets are hidden from it. The role `monitor` sees the state of all.
-    pub(crate) fn is_filtered(&self) -> bool {
+    pub fn is_filtered(&self) -> bool {
         !matches!(self.0.role, Some(UserRole::Monitor | UserRole::Owner))
     }
 
     /// Whether file permissions apply to it.
-    pub(crate) fn has_account(&self) -> bool {
+    pub fn has_account(&self) -> bool {
         self.0.account.is_some()
     }
 
@@ -176,12 +178,12 @@ impl Caller {
     ///
     /// # Errors
     /// [`Kind::Unauthorised`] if the account is gone.
-    pub(in crate::node) fn credentials(&self) -> Result<Option<&Credentials>> {
+    pub fn credentials(&self) -> Result<Option<&Credentials>> {
         Ok(self.account()?.map(|account| &account.credentials))
     }
 
     /// Whether the role `write` only lets it read. Its uploads would belong to the node, so it could not change them again.
-    pub(in crate::node) fn cannot_own_uploads(&self) -> bool {
+    pub fn cannot_own_uploads(&self) -> bool {
         // A node of root need not look up the account.
         self.0.role == Some(UserRole::Write)
             && !rustix::process::geteuid().is_root()
@@ -194,7 +196,7 @@ impl Caller {
     }
 
     /// Its limits, as a token states them. `None` for an owner without a named token.
-    pub(crate) fn limits(&self) -> Result<Option<Permissions>> {
+    pub fn limits(&self) -> Result<Option<Permissions>> {
         let role = self.role().ok_or_else(|| self.refusal("it has not logged in"))?;
         if let Some(token) = self.token() {
             return Ok(Some(Permissions { role, ..token.permissions.clone() }));
@@ -209,26 +211,26 @@ impl Caller {
     }
 
     /// Whether it may not know the owner's contacts, which are paths in the buckets of the mail. It may if its token names those.
-    pub(crate) fn is_kept_from_mail(&self) -> bool {
+    pub fn is_kept_from_mail(&self) -> bool {
         !self.is_owner() && self.buckets().is_empty()
     }
 
     /// A token for some buckets does not cover earlier ones of their names, and a deleted bucket has no permissions to check.
-    pub(in crate::node) fn sees_deleted_buckets(&self) -> bool {
+    pub(crate) fn sees_deleted_buckets(&self) -> bool {
         self.buckets().is_empty() && !self.has_account()
     }
 
-    fn covers(&self, node: &Node, bucket: Option<&BucketName>) -> bool {
+    fn covers(&self, access: &Access, bucket: Option<&BucketName>) -> bool {
         let Some(name) = bucket else { return self.buckets().is_empty() };
         if self.buckets().is_empty() {
-            let is_reachable = |who: Option<&Credentials>| who.is_none_or(|who| can_reach(node, who, name));
-            return !node.is_mail(name) && self.credentials().is_ok_and(is_reachable);
+            let is_reachable = |who: Option<&Credentials>| who.is_none_or(|who| can_reach(access, who, name));
+            return !access.catalog.is_mail(name) && self.credentials().is_ok_and(is_reachable);
         }
         let id = self.token().and_then(|token| token.bucket_ids.get(name));
-        self.buckets().contains(name) && id.is_none_or(|id| is_named(node, id, name))
+        self.buckets().contains(name) && id.is_none_or(|id| is_named(&access.ledger, id, name))
     }
 
-    fn has_role_for(&self, node: &Node, need: Need, bucket: Option<&BucketName>) -> bool {
+    fn has_role_for(&self, access: &Access, need: Need, bucket: Option<&BucketName>) -> bool {
         match (self.role(), need) {
             (_, Need::Any) => true,
             (None, _) => false,
@@ -236,34 +238,34 @@ impl Caller {
             (Some(UserRole::Monitor), _) => need.role() == UserRole::Monitor,
             (_, Need::ReadSome) => true,
             (_, Need::Owner | Need::Path) | (Some(UserRole::Read), Need::Write | Need::WriteFiles) => false,
-            _ => self.covers(node, bucket),
+            _ => self.covers(access, bucket),
         }
     }
 
-    pub(crate) fn allows(&self, node: &Node, need: Need, bucket: Option<&BucketName>) -> bool {
-        (need.admits_accounts() || !self.has_account()) && self.has_role_for(node, need, bucket)
+    pub fn allows(&self, access: &Access, need: Need, bucket: Option<&BucketName>) -> bool {
+        (need.admits_accounts() || !self.has_account()) && self.has_role_for(access, need, bucket)
     }
 
     /// Whether it may know a bucket, and ask for its files.
-    pub(crate) fn can_read(&self, node: &Node, bucket: &BucketName) -> bool {
-        self.allows(node, Need::ReadFiles, Some(bucket))
+    pub fn can_read(&self, access: &Access, bucket: &BucketName) -> bool {
+        self.allows(access, Need::ReadFiles, Some(bucket))
     }
 
     /// As [`Caller::can_read`] for the transaction at this index, which may be of an earlier bucket of that name.
-    pub(crate) fn can_read_at(&self, node: &Node, bucket: &BucketName, index: Option<u64>) -> bool {
+    pub fn can_read_at(&self, access: &Access, bucket: &BucketName, index: Option<u64>) -> bool {
         let is_of_present = |index: u64| {
-            let ever = node.ledger.buckets_ever_named(bucket.as_str());
+            let ever = access.ledger.buckets_ever_named(bucket.as_str());
             ever.is_ok_and(|ever| ever.last().is_some_and(|present| present.opened <= index))
         };
-        (self.sees_deleted_buckets() || index.is_none_or(is_of_present)) && self.can_read(node, bucket)
+        (self.sees_deleted_buckets() || index.is_none_or(is_of_present)) && self.can_read(access, bucket)
     }
 
     /// The refusal does not say whether the bucket exists.
-    pub(crate) fn require(&self, node: &Node, need: Need, bucket: Option<&BucketName>) -> Result<()> {
-        if self.allows(node, need, bucket) {
+    pub fn require(&self, access: &Access, need: Need, bucket: Option<&BucketName>) -> Result<()> {
+        if self.allows(access, need, bucket) {
             return Ok(());
         }
-        if self.has_role_for(node, need, bucket) {
+        if self.has_role_for(access, need, bucket) {
             let error = self.refusal("the request does not check the permissions of an account");
             return Err(error.hint("it needs an access token without --as"));
         }
@@ -281,7 +283,7 @@ impl Caller {
         };
         let depends_on_place = self.has_account() && self.buckets().is_empty() && bucket.is_some();
         let hint = match self.token() {
-            _ if depends_on_place && self.has_role_for(node, need, None) => {
+            _ if depends_on_place && self.has_role_for(access, need, None) => {
                 "an account gets only the buckets whose folder or mount it can reach, and those that its access token names with --bucket"
             }
             Some(_) => "the owner of the node can change that with wizefs user set",
@@ -291,8 +293,8 @@ impl Caller {
     }
 
     /// Refuse a request with one of these paths, unless the caller may name paths of the machine.
-    pub(crate) fn require_for_paths(&self, node: &Node, paths: &[&Option<std::path::PathBuf>]) -> Result<()> {
-        if paths.iter().any(|path| path.is_some()) { self.require(node, Need::Path, None) } else { Ok(()) }
+    pub fn require_for_paths(&self, access: &Access, paths: &[&Option<std::path::PathBuf>]) -> Result<()> {
+        if paths.iter().any(|path| path.is_some()) { self.require(access, Need::Path, None) } else { Ok(()) }
     }
 
     fn refusal(&self, why: &str) -> Error {
@@ -304,8 +306,8 @@ impl Caller {
     }
 
     /// Do `work`, so that the ledger names this caller for its changes. [`wizefs_fs::Actors::carry`] passes that on to other threads.
-    pub(crate) async fn attributing<T>(&self, work: impl Future<Output = T>) -> T {
-        let (actors, mut work) = (who::client(self.actor()), pin!(work));
+    pub async fn attributing<T>(&self, work: impl Future<Output = T>) -> T {
+        let (actors, mut work) = (attribution::client(self.actor()), pin!(work));
         poll_fn(|context| {
             let _acting = actors.act();
             work.as_mut().poll(context)
@@ -314,13 +316,13 @@ impl Caller {
     }
 
     /// Create files or folders, which belong to its account if it has one.
-    pub(in crate::node) fn uploading<T>(&self, create: impl FnOnce() -> T) -> Result<T> {
+    pub(crate) fn uploading<T>(&self, create: impl FnOnce() -> T) -> Result<T> {
         let owner = self.account()?;
         Ok(wizefs_fs::uploading(owner.map(|owner| (owner.credentials.uid, owner.gid)), create))
     }
 }
 
 /// Whether the bucket with this id exists under this name. An error denies access.
-fn is_named(node: &Node, id: &str, name: &BucketName) -> bool {
-    matches!(node.ledger.bucket_named(name.as_str()), Ok(Some(bucket)) if bucket.id.to_string() == id)
+fn is_named(ledger: &Ledger, id: &str, name: &BucketName) -> bool {
+    matches!(ledger.bucket_named(name.as_str()), Ok(Some(bucket)) if bucket.id.to_string() == id)
 }

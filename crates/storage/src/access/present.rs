@@ -1,37 +1,37 @@
 //! Reads the permissions that the files of a bucket have now, and refuses what the account of a caller may not do.
 
-use super::{Action, Caller, Way};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::copies::distrust::own_user;
-use crate::node::{Node, OpenBucket};
+use super::{Access, Action, Caller, Way};
+use crate::buckets::open_bucket::OpenBucket;
+use crate::buckets::rights::distrust::own_user;
 use rustix::io::Errno;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::cipher::is_carrier;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Metadata, Restoring};
 
 /// The stored files of an open bucket.
-pub(in crate::node) struct Disk {
+pub struct Disk {
     stored: AnyBucket,
     is_encrypted: bool,
 }
 
 impl Disk {
-    pub(in crate::node) fn new(stored: AnyBucket, is_encrypted: bool) -> Disk {
+    pub(crate) fn new(stored: AnyBucket, is_encrypted: bool) -> Disk {
         Disk { stored, is_encrypted }
     }
 
-    pub(in crate::node) fn of(fs: &AnyBucket) -> Disk {
+    pub fn of(fs: &AnyBucket) -> Disk {
         Disk::new(fs.stored(), matches!(fs, AnyBucket::Sealed(_)))
     }
 
-    pub(in crate::node) fn is_encrypted(&self) -> bool {
+    pub(crate) fn is_encrypted(&self) -> bool {
         self.is_encrypted
     }
 
     /// The permissions along a stored path.
-    pub(in crate::node) fn way(&self, path: &BucketPath) -> Result<Way> {
+    pub(crate) fn way(&self, path: &BucketPath) -> Result<Way> {
         let mut steps: Vec<BucketPath> =
             std::iter::successors(Some(path.clone()), |path| Some(path.split_last()?.0)).collect();
         let mut way = Way::default();
@@ -54,13 +54,13 @@ impl Disk {
     }
 
     /// The names in a stored folder, each with whether it is a folder. Empty for an archive, whose folders all have one owner.
-    pub(in crate::node) fn names(&self, folder: &BucketPath) -> Result<Vec<(OsString, bool)>> {
+    pub fn names(&self, folder: &BucketPath) -> Result<Vec<(OsString, bool)>> {
         let AnyBucket::Loopback(bucket) = &self.stored else { return Ok(Vec::new()) };
         Ok(bucket.names(folder)?)
     }
 
     /// The metadata of what is at a stored path, and whether it is a folder.
-    pub(in crate::node) fn entry(&self, path: &BucketPath) -> Result<Option<(Metadata, bool)>> {
+    pub fn entry(&self, path: &BucketPath) -> Result<Option<(Metadata, bool)>> {
         let Some(found) = self.stored.inspect(path)? else { return Ok(None) };
         let metadata = match Restoring::metadata_in(&self.stored, path) {
             Ok(Some(metadata)) => metadata,
@@ -74,7 +74,7 @@ impl Disk {
 }
 
 /// The refusal of a path.
-pub(in crate::node) fn denied(name: &BucketName, path: &BucketPath) -> Error {
+pub(crate) fn denied(name: &BucketName, path: &BucketPath) -> Error {
     Error::new(Kind::Unauthorised, format!("{name}/{path}: permission denied"))
         .hint("the request has only the permissions of its account")
 }
@@ -88,19 +88,13 @@ impl OpenBucket {
         Ok(way.allows(who, action) && (action != Action::Find || way.entry.is_some()))
     }
 
-    /// As [`OpenBucket::allows`], with an error in place of false.
-    pub(crate) fn check_access(
-        &self,
-        caller: &Caller,
-        fs: &AnyBucket,
-        path: &BucketPath,
-        action: Action,
-    ) -> Result<()> {
+    /// As `OpenBucket::allows`, with an error in place of false.
+    pub fn check_access(&self, caller: &Caller, fs: &AnyBucket, path: &BucketPath, action: Action) -> Result<()> {
         if self.allows(caller, fs, path, action)? { Ok(()) } else { Err(denied(&self.name, path)) }
     }
 
     /// Refuse a put. A replaced file keeps its owner, so that counts as writing it, and another `mode` as a `chmod`.
-    pub(in crate::node) fn check_put(
+    pub(crate) fn check_put(
         &self,
         caller: &Caller,
         fs: &AnyBucket,
@@ -123,13 +117,7 @@ impl OpenBucket {
     }
 
     /// Refuse a rename. A folder that moves into another one must be writable itself.
-    pub(in crate::node) fn check_move(
-        &self,
-        caller: &Caller,
-        fs: &AnyBucket,
-        from: &BucketPath,
-        to: &BucketPath,
-    ) -> Result<()> {
+    pub(crate) fn check_move(&self, caller: &Caller, fs: &AnyBucket, from: &BucketPath, to: &BucketPath) -> Result<()> {
         if !caller.has_account() {
             return Ok(());
         }
@@ -145,22 +133,16 @@ impl OpenBucket {
     }
 }
 
-impl Node {
+impl Access {
     /// As [`OpenBucket::check_access`]. For a caller without an account, the bucket is not opened.
     ///
     /// # Errors
     /// [`Kind::Unauthorised`]; the bucket cannot be opened.
-    pub(crate) fn check_access(
-        &self,
-        caller: &Caller,
-        name: &BucketName,
-        path: &BucketPath,
-        action: Action,
-    ) -> Result<()> {
+    pub fn check_access(&self, caller: &Caller, name: &BucketName, path: &BucketPath, action: Action) -> Result<()> {
         if !caller.has_account() {
             return Ok(());
         }
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         bucket.check_access(caller, &fs, path, action)
     }

@@ -10,7 +10,7 @@ const STICKY: u32 = 0o1000;
 
 /// What a caller wants to do at a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Action {
+pub enum Action {
     /// Learn whether something is there, and its size and times.
     Look,
     /// Read a file, or list a folder.
@@ -27,18 +27,18 @@ pub(crate) enum Action {
 
 /// The permission bits that are needed on the way to an entry, and on the entry itself.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::node) struct Permission {
-    pub(in crate::node) of_folders: u32,
-    pub(in crate::node) of_entry: u32,
+pub(crate) struct Permission {
+    pub(crate) of_folders: u32,
+    pub(crate) of_entry: u32,
 }
 
 impl Permission {
-    pub(in crate::node) fn on_entry(of_entry: u32) -> Permission {
+    pub(crate) fn on_entry(of_entry: u32) -> Permission {
         Permission { of_folders: SEARCH, of_entry }
     }
 
     /// What an action needs of the entry itself, which may be a folder, and of the folders on its way.
-    pub(in crate::node) fn of(action: Action, is_folder: bool) -> Permission {
+    pub(crate) fn of(action: Action, is_folder: bool) -> Permission {
         let search = if is_folder { SEARCH } else { 0 };
         match action {
             Action::Look | Action::Remove | Action::Own => Permission::on_entry(0),
@@ -49,35 +49,35 @@ impl Permission {
     }
 
     /// What an entry that is gone needs of its nearest surviving folder.
-    pub(in crate::node) fn on_folder_above(self) -> Permission {
+    pub(crate) fn on_folder_above(self) -> Permission {
         Permission { of_entry: self.of_entry & READ | self.of_folders, ..self }
     }
 }
 
 /// The permissions along a path.
 #[derive(Debug, Clone, Default)]
-pub(in crate::node) struct Way {
+pub struct Way {
     /// The folders above it that exist, from the top folder on.
-    pub(in crate::node) folders: Vec<Metadata>,
+    pub folders: Vec<Metadata>,
     /// What is at the path.
-    pub(in crate::node) entry: Option<Metadata>,
-    pub(in crate::node) is_folder: bool,
+    pub entry: Option<Metadata>,
+    pub is_folder: bool,
 }
 
 impl Way {
     /// Whether `who` has these permissions on the folders, and on the entry if there is one.
-    pub(in crate::node) fn permits(&self, who: &Credentials, wanted: Permission) -> bool {
+    pub(crate) fn permits(&self, who: &Credentials, wanted: Permission) -> bool {
         self.folders.iter().all(|folder| folder.permits(who, wanted.of_folders))
             && self.entry.iter().all(|entry| entry.permits(who, wanted.of_entry))
     }
 
     /// The way to the nearest folder above the path.
-    pub(in crate::node) fn above(mut self) -> Way {
+    pub(crate) fn above(mut self) -> Way {
         Way { entry: self.folders.pop(), folders: self.folders, is_folder: true }
     }
 
     /// Whether `who` may do this. If nothing is at the path, reading is allowed where it would learn that.
-    pub(in crate::node) fn allows(&self, who: &Credentials, action: Action) -> bool {
+    pub fn allows(&self, who: &Credentials, action: Action) -> bool {
         let owns = |entry: &Metadata| who.uid == 0 || who.uid == entry.uid;
         let folder = self.folders.last();
         let may_change_folder = folder.is_some_and(|folder| folder.permits(who, WRITE | SEARCH));
@@ -97,7 +97,12 @@ impl Way {
 
 #[cfg(test)]
 mod tests {
-    use super::Action::{Find, Look, Own, Read, Remove, Write};
+    use super::Action::Find;
+    use super::Action::Look;
+    use super::Action::Own;
+    use super::Action::Read;
+    use super::Action::Remove;
+    use super::Action::Write;
     use super::*;
 
     const ANN: u32 = 1;

@@ -3,12 +3,12 @@
 //!
 //! Only hashes are kept, and only in memory: every session ends with the node.
 
-use crate::api::Actor;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::access::Caller;
+use super::Caller;
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
+use wizefs_api::Actor;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::BucketPath;
 
 /// How long a ticket opens a session, and the address of a download works.
@@ -22,18 +22,18 @@ const MOST: usize = 256;
 
 /// A file that is fetched without a token, once.
 #[derive(Debug)]
-pub(crate) struct Download {
-    pub(crate) bucket: BucketName,
-    pub(crate) path: BucketPath,
+pub struct Download {
+    pub bucket: BucketName,
+    pub path: BucketPath,
     /// Its WHEN, if it is of the past.
-    pub(crate) at: Option<String>,
+    pub at: Option<String>,
     /// Who has asked for it.
-    pub(crate) caller: Caller,
+    pub caller: Caller,
 }
 
 /// Who may use the services with a browser.
 #[derive(Debug, Default)]
-pub(crate) struct Sessions(Mutex<Kept>);
+pub struct Sessions(Mutex<Kept>);
 
 #[derive(Debug, Default)]
 struct Kept {
@@ -66,7 +66,7 @@ fn make_room<T>(entries: &mut Vec<T>, is_own: impl Fn(&T) -> bool) {
 
 /// 128 random bits in hex, and their hash.
 fn secret() -> Result<(String, blake3::Hash)> {
-    let text = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a random number", &e))?;
+    let text = wizefs_api::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make a random number", &e))?;
     let hash = blake3::hash(text.as_bytes());
     Ok((text, hash))
 }
@@ -76,7 +76,7 @@ impl Sessions {
     ///
     /// # Errors
     /// The kernel has no random numbers.
-    pub(crate) fn ticket(&self, opener: Actor) -> Result<String> {
+    pub fn ticket(&self, opener: Actor) -> Result<String> {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
@@ -89,7 +89,7 @@ impl Sessions {
     ///
     /// # Errors
     /// [`Kind::Refused`] if the ticket was used before, [`Kind::Unauthorised`] if it is unknown, too old, or not for this client.
-    pub(crate) fn open(&self, ticket: &str, may_use: &dyn Fn(&Actor) -> bool) -> Result<String> {
+    pub fn open(&self, ticket: &str, may_use: &dyn Fn(&Actor) -> bool) -> Result<String> {
         self.open_at(ticket, may_use, Instant::now())
     }
 
@@ -121,7 +121,7 @@ impl Sessions {
     }
 
     /// Who has opened the session with this token, which is used now.
-    pub(crate) fn opener(&self, token: &[u8]) -> Option<Actor> {
+    pub fn opener(&self, token: &[u8]) -> Option<Actor> {
         self.opener_at(token, Instant::now())
     }
 
@@ -135,20 +135,20 @@ impl Sessions {
     }
 
     /// End the session with this token. Returns how many there were.
-    pub(crate) fn end(&self, token: &[u8]) -> usize {
+    pub fn end(&self, token: &[u8]) -> usize {
         let hash = blake3::hash(token);
         self.0.lock().tokens.extract_if(.., |(known, ..)| *known == hash).count()
     }
 
     /// End the tickets and sessions that the token with this name has opened.
-    pub(crate) fn end_of(&self, name: &str) {
+    pub fn end_of(&self, name: &str) {
         let mut kept = self.0.lock();
         kept.tickets.retain(|(.., opener)| opener.token_name() != Some(name));
         kept.tokens.retain(|(.., opener)| opener.token_name() != Some(name));
     }
 
     /// End all sessions, for somebody who has a session or a used ticket. Returns how many there were.
-    pub(crate) fn end_all(&self) -> usize {
+    pub fn end_all(&self) -> usize {
         let mut kept = self.0.lock();
         let many = kept.tokens.len();
         *kept = Kept { voided: Some(Instant::now()), ..Kept::default() };
@@ -156,7 +156,7 @@ impl Sessions {
     }
 
     /// The name of the token that has asked for a ticket.
-    pub(crate) fn token_of_ticket(&self, ticket: &str) -> Option<String> {
+    pub fn token_of_ticket(&self, ticket: &str) -> Option<String> {
         let hash = blake3::hash(ticket.as_bytes());
         let kept = self.0.lock();
         let (.., opener) = kept.tickets.iter().find(|(known, ..)| *known == hash)?;
@@ -164,7 +164,7 @@ impl Sessions {
     }
 
     /// Whether this ticket opened a session already.
-    pub(crate) fn was_used(&self, ticket: &str) -> bool {
+    pub fn was_used(&self, ticket: &str) -> bool {
         let hash = blake3::hash(ticket.as_bytes());
         self.0.lock().tickets.iter().any(|(known, _, used, _)| *known == hash && *used)
     }
@@ -173,7 +173,7 @@ impl Sessions {
     ///
     /// # Errors
     /// The kernel has no random numbers.
-    pub(crate) fn offer(&self, download: Download) -> Result<String> {
+    pub fn offer(&self, download: Download) -> Result<String> {
         let ((text, hash), now) = (secret()?, Instant::now());
         let mut kept = self.0.lock();
         kept.forget_old(now);
@@ -182,7 +182,7 @@ impl Sessions {
     }
 
     /// The file for such an id, which is used up.
-    pub(crate) fn take_download(&self, id: &str) -> Option<Download> {
+    pub fn take_download(&self, id: &str) -> Option<Download> {
         let hash = blake3::hash(id.as_bytes());
         let mut kept = self.0.lock();
         kept.forget_old(Instant::now());
@@ -191,19 +191,19 @@ impl Sessions {
     }
 
     /// Void the addresses of all downloads, because a token has lost permissions. Browsers use theirs at once.
-    pub(crate) fn void_downloads(&self) {
+    pub fn void_downloads(&self) {
         let mut kept = self.0.lock();
         kept.downloads.clear();
         kept.voided = Some(Instant::now());
     }
 
     /// Whether an address that was made at this time is void.
-    pub(crate) fn is_void(&self, made: Instant) -> bool {
+    pub fn is_void(&self, made: Instant) -> bool {
         self.0.lock().voided.is_some_and(|voided| made <= voided)
     }
 
     /// End the downloads from a bucket that is removed.
-    pub(super) fn forget_downloads(&self, bucket: &BucketName) {
+    pub(crate) fn forget_downloads(&self, bucket: &BucketName) {
         self.0.lock().downloads.retain(|(.., download)| download.bucket != *bucket);
     }
 }

@@ -3,22 +3,19 @@
 //! A bucket is unlocked while it is open with its key. The key file is in the bucket's own folder and among its stored files, so
 //! that a copy of either is enough.
 
-use super::backing;
-use super::conf::bucket_id;
-use super::rescue::Rescue;
-use crate::api;
-use crate::config;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::cluster::Cluster;
-use crate::node::copies::Copies;
-use crate::node::versions::Versions;
-use crate::node::{Node, OpenBucket};
-use crate::registry::BucketConf;
-use crate::{recovery_key, text_file};
+use super::OpenBuckets;
+use super::open_bucket::OpenBucket;
+use crate::catalog::conf::bucket_id;
+use crate::catalog::{Catalog, backing};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::Weak;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::{config, recovery_key, text_file};
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_fs::sealed::{KEY_FILE, is_all_recorded};
 use wizefs_fs::{AnyBucket, BucketPath};
@@ -26,14 +23,14 @@ use wizefs_ledger::{Bucket, BucketId, BucketKey, Content, Counts, EntryNode, Key
 
 /// A bucket that was unlocked: its key, and the content of the key file that opened.
 #[derive(Clone)]
-pub(in crate::node) struct Unlocked {
-    pub(super) key: BucketKey,
+pub struct Unlocked {
+    pub key: BucketKey,
     file: Vec<u8>,
 }
 
 /// The key file of an encrypted bucket in its own folder below `root`, or among its files if that one is gone. `None` for a bucket
 /// that is not encrypted.
-pub(crate) fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
+pub fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
     let folder = root.join("buckets").join(name.as_str());
     let (own, stored) = (folder.join(KEY_FILE), folder.join("data").join(KEY_FILE));
     if own.is_file() {
@@ -46,11 +43,11 @@ pub(crate) fn key_file(root: &Path, name: &BucketName) -> Option<PathBuf> {
     conf.is_none_or(|conf| conf.id == bucket.to_string()).then_some(stored)
 }
 
-pub(in crate::node) fn locked(name: &BucketName) -> Error {
+pub(crate) fn locked(name: &BucketName) -> Error {
     Error::new(Kind::Passphrase, format!("{name} is encrypted, and locked")).hint(format!("wizefs mount {name}"))
 }
 
-fn failed(name: &BucketName, error: KeyError) -> Error {
+pub fn failed(name: &BucketName, error: KeyError) -> Error {
     let wrong = format!("the passphrase of {name} is wrong");
     match error {
         KeyError::Passphrase(_) => Error::new(Kind::Passphrase, wrong)
@@ -61,7 +58,7 @@ fn failed(name: &BucketName, error: KeyError) -> Error {
 }
 
 /// The key in the content of a key file, for a bucket that this machine does not have.
-pub(in crate::node) fn open_key(
+pub(crate) fn open_key(
     name: &BucketName,
     id: &BucketId,
     file: &[u8],
@@ -87,7 +84,7 @@ fn forbid_core_dumps() {
 ///
 /// # Errors
 /// [`Kind::Unsupported`].
-fn may_encrypt(request: &api::Create, kind: BucketKind) -> Result<()> {
+pub fn may_encrypt(request: &api::Create, kind: BucketKind) -> Result<()> {
     let name = &request.origin;
     if kind != BucketKind::Loopback {
         let text = format!("{name} would be a {} bucket, which cannot be encrypted", kind.as_str());
@@ -96,60 +93,21 @@ fn may_encrypt(request: &api::Create, kind: BucketKind) -> Result<()> {
     Ok(())
 }
 
-impl Node {
-    /// A new encrypted bucket, which is locked again: its owner unlocks it when it is mounted. One into which a folder is to be
-    /// copied stays unlocked for that.
-    pub(super) fn create_encrypted(&self, request: &api::Create) -> Result<BucketConf> {
-        let name = &request.origin;
-        may_encrypt(request, request.kind.unwrap_or_else(|| BucketKind::of_name(name)))?;
-        let rescue = Rescue::of_request(request);
-        let new_recovery = request.recovery.as_ref().filter(|_| rescue.is_none());
-        let key = match (&rescue, &request.passphrase) {
-            (Some(rescue), Some(passphrase)) => rescue.key(passphrase.bytes())?,
-            _ => BucketKey::generate().map_err(|error| failed(name, error))?,
-        };
-        new_recovery.map_or(Ok(()), |path| recovery_key::save(&key, path))?;
-        let created = self.create_new(request, Some(key)).and_then(|conf| {
-            let bucket = self.bucket(name)?;
-            self.restore_key_file(&conf, &bucket)?;
-            self.exclude_first(name, &request.exclude)?;
-            Ok(conf)
-        });
-        if !created.as_ref().is_ok_and(|conf| conf.importing) {
-            self.lock_again(name);
-        }
-        if let (Err(_), Some(recovery)) = (&created, new_recovery)
-            && !self.registry.lock().contains(name)
-        {
-            // It is the key of nothing.
-            drop(std::fs::remove_file(recovery));
-        }
-        created
-    }
-
-    /// Whether the files of the bucket are encrypted. The ledger says so, whatever becomes of the configuration.
-    ///
-    /// # Errors
-    /// The ledger cannot be read.
-    pub(crate) fn is_encrypted(&self, id: &BucketId) -> Result<bool> {
-        let known = self.ledger.bucket(id)?;
-        Ok(known.is_some_and(|known| known.record.kind == wizefs_ledger::BucketKind::Sealed))
-    }
-
+impl OpenBuckets {
     /// Whether the key of a bucket is missing; `None` for one that is not encrypted.
     ///
     /// # Errors
     /// The ledger cannot be read.
     pub(super) fn is_locked(&self, conf: &BucketConf) -> Result<Option<bool>> {
         let Ok(id) = bucket_id(conf) else { return Ok(None) };
-        Ok(self.is_encrypted(&id)?.then(|| !self.unlocked.lock().contains_key(&conf.origin)))
+        Ok(self.catalog.is_encrypted(&id)?.then(|| !self.unlocked.lock().contains_key(&conf.origin)))
     }
 
     /// The files of a bucket that its owner has stored: without the key file of an encrypted one.
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(super) fn own_files(&self, bucket: &Bucket) -> Result<Counts> {
+    pub fn own_files(&self, bucket: &Bucket) -> Result<Counts> {
         let Counts { files, directories, bytes } = bucket.counts;
         let key = TreePath::new(KEY_FILE.as_bytes()).map_err(|e| Error::new(Kind::Internal, e.to_string()))?;
         let stored = match bucket.record.kind {
@@ -167,7 +125,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Passphrase`] while it is locked.
-    pub(in crate::node) fn key(&self, name: &BucketName) -> Result<BucketKey> {
+    pub fn key(&self, name: &BucketName) -> Result<BucketKey> {
         self.unlocked.lock().get(name).map(|known| known.key.clone()).ok_or_else(|| locked(name))
     }
 
@@ -175,30 +133,30 @@ impl Node {
     /// bucket that is not encrypted, and of a locked copy, which this node keeps for another one and cannot read.
     ///
     /// # Errors
-    /// As [`Node::key`].
+    /// As [`OpenBuckets::key`].
     pub(super) fn key_to_open(&self, conf: &BucketConf) -> Result<Option<BucketKey>> {
-        if !self.is_encrypted(&bucket_id(conf)?)? {
+        if !self.catalog.is_encrypted(&bucket_id(conf)?)? {
             return Ok(None);
         }
         match self.key(&conf.origin) {
-            Err(_) if Copies::of(self).follows(conf)? => Ok(None),
+            Err(_) if self.catalog.follows(conf)? => Ok(None),
             key => key.map(Some),
         }
     }
 
     /// Write the key file of a bucket that is on the ledger now, and unlock it.
-    pub(super) fn keep_key(&self, conf: &BucketConf, key: BucketKey, passphrase: &api::Passphrase) -> Result<()> {
+    pub fn keep_key(&self, conf: &BucketConf, key: BucketKey, passphrase: &api::Passphrase) -> Result<()> {
         let name = &conf.origin;
         let file = key.sealed(&bucket_id(conf)?, &passphrase.0).map_err(|error| failed(name, error))?;
-        let state = self.registry.lock().state_dir(name);
+        let state = self.catalog.registry.lock().state_dir(name);
         config::save(&state.join(KEY_FILE), &file, 0o600)?;
         self.unlocked.lock().insert(name.clone(), Unlocked { key, file });
         Ok(())
     }
 
     /// Unlock a bucket with the key that it had a moment ago. Its key file is read again, because a newer one may have arrived.
-    pub(in crate::node) fn unlock_again(&self, name: &BucketName, key: BucketKey) -> Result<()> {
-        let file = self.key_files(&self.conf(name)?).iter().find_map(|path| std::fs::read(path).ok());
+    pub(crate) fn unlock_again(&self, name: &BucketName, key: BucketKey) -> Result<()> {
+        let file = self.key_files(&self.catalog.conf(name)?).iter().find_map(|path| std::fs::read(path).ok());
         self.unlocked.lock().insert(name.clone(), Unlocked { key, file: file.ok_or_else(|| locked(name))? });
         Ok(())
     }
@@ -206,11 +164,11 @@ impl Node {
     /// Unlock a bucket that is about to be mounted, or remember the file with the passphrase of an archive.
     ///
     /// # Errors
-    /// As [`Node::unlock`]; [`Kind::Unsupported`] if there is nothing to unlock.
-    pub(in crate::node) fn unlock_to_mount(&self, conf: BucketConf, request: &api::MountRequest) -> Result<BucketConf> {
+    /// As [`OpenBuckets::unlock`]; [`Kind::Unsupported`] if there is nothing to unlock.
+    pub(crate) fn unlock_to_mount(&self, conf: BucketConf, request: &api::MountRequest) -> Result<BucketConf> {
         match &request.passfile {
             // The command did not know that the bucket is encrypted, because there was no key file yet.
-            Some(passfile) if self.is_encrypted(&bucket_id(&conf)?)? => {
+            Some(passfile) if self.catalog.is_encrypted(&bucket_id(&conf)?)? => {
                 let passphrase = api::Passphrase(backing::passphrase(passfile)?.for_new());
                 self.unlock(&conf, Some(&passphrase)).map(|()| conf)
             }
@@ -226,12 +184,12 @@ impl Node {
     /// # Errors
     /// [`Kind::Passphrase`] for a wrong passphrase, or none; [`Kind::Usage`] if the bucket is not encrypted; [`Kind::Damaged`] if
     /// no key file is left.
-    pub(super) fn unlock(&self, conf: &BucketConf, passphrase: Option<&api::Passphrase>) -> Result<()> {
+    pub fn unlock(&self, conf: &BucketConf, passphrase: Option<&api::Passphrase>) -> Result<()> {
         let (name, id) = (&conf.origin, bucket_id(conf)?);
         let Some(passphrase) = passphrase else {
-            return if self.is_encrypted(&id)? { self.key(name).map(drop) } else { Ok(()) };
+            return if self.catalog.is_encrypted(&id)? { self.key(name).map(drop) } else { Ok(()) };
         };
-        if !self.is_encrypted(&id)? {
+        if !self.catalog.is_encrypted(&id)? {
             return Err(Error::new(Kind::Usage, format!("{name} is not encrypted: it has no passphrase")));
         }
         let unlocked = self.open_key_file(conf, passphrase)?;
@@ -242,8 +200,8 @@ impl Node {
     /// The key of an encrypted bucket, for somebody who has its passphrase.
     ///
     /// # Errors
-    /// As [`Node::unlock`].
-    fn open_key_file(&self, conf: &BucketConf, passphrase: &api::Passphrase) -> Result<Unlocked> {
+    /// As [`OpenBuckets::unlock`].
+    pub fn open_key_file(&self, conf: &BucketConf, passphrase: &api::Passphrase) -> Result<Unlocked> {
         let (name, id) = (&conf.origin, bucket_id(conf)?);
         let mut problem = None;
         for path in self.key_files(conf) {
@@ -267,7 +225,7 @@ impl Node {
     }
 
     /// Remember another file with the passphrase. An open bucket is closed, so that it is reopened with the new passphrase.
-    pub(super) fn with_passfile(&self, conf: BucketConf, passfile: Option<&Path>) -> Result<BucketConf> {
+    pub fn with_passfile(&self, conf: BucketConf, passfile: Option<&Path>) -> Result<BucketConf> {
         let Some(passfile) = passfile else { return Ok(conf) };
         if conf.kind()? != BucketKind::Zip {
             let text = format!("{} has no encrypted members: only zip buckets can have them", conf.origin);
@@ -276,20 +234,20 @@ impl Node {
         backing::passphrase(passfile)?;
         self.close_bucket(&conf.origin)?;
         let conf = BucketConf { passfile: Some(passfile.to_owned()), ..conf };
-        self.registry.lock().put_bucket(&conf)?;
+        self.catalog.registry.lock().put_bucket(&conf)?;
         Ok(conf)
     }
 
     /// Where the key file is: in the bucket's own folder, and among its files.
     fn key_files(&self, conf: &BucketConf) -> [PathBuf; 2] {
-        [self.registry.lock().state_dir(&conf.origin).join(KEY_FILE), conf.originpath.join(KEY_FILE)]
+        [self.catalog.registry.lock().state_dir(&conf.origin).join(KEY_FILE), conf.originpath.join(KEY_FILE)]
     }
 
     /// Put back what is missing or altered of the key file of an unlocked bucket.
     ///
     /// # Errors
     /// It cannot be written.
-    pub(in crate::node) fn restore_key_file(&self, conf: &BucketConf, bucket: &OpenBucket) -> Result<()> {
+    pub fn restore_key_file(&self, conf: &BucketConf, bucket: &OpenBucket) -> Result<()> {
         let Some(Unlocked { file, .. }) = self.unlocked.lock().get(&conf.origin).cloned() else { return Ok(()) };
         let [own, stored] = self.key_files(conf);
         let is_same = |path: &Path| std::fs::read(path).is_ok_and(|found| found == file);
@@ -310,19 +268,19 @@ impl Node {
     ///
     /// # Errors
     /// Its own folder cannot be read.
-    pub(in crate::node) fn has_unrecorded(&self, name: &BucketName) -> Result<bool> {
+    pub fn has_unrecorded(&self, name: &BucketName) -> Result<bool> {
         let is_open = self.open.lock().contains_key(name);
-        if is_open || Copies::of(self).is_copy(&bucket_id(&self.conf(name)?)?)? {
+        if is_open || self.catalog.is_copy(&bucket_id(&self.catalog.conf(name)?)?)? {
             return Ok(false);
         }
-        let state = self.registry.lock().state_dir(name);
+        let state = self.catalog.registry.lock().state_dir(name);
         Ok(is_all_recorded(&state).map(|is_all| !is_all)?)
     }
 
     /// This node has only a copy of a bucket from now on. Its own key file would keep an old passphrase, because the new home changes
     /// only the one among the files.
-    pub(in crate::node) fn leave_key(&self, name: &BucketName) -> Result<()> {
-        let [own, stored] = self.key_files(&self.conf(name)?);
+    pub fn leave_key(&self, name: &BucketName) -> Result<()> {
+        let [own, stored] = self.key_files(&self.catalog.conf(name)?);
         if stored.is_file() && own.is_file() {
             std::fs::remove_file(&own)
                 .map_err(|e| Error::io(Kind::Failed, format!("cannot remove {}", own.display()), &e))?;
@@ -331,7 +289,7 @@ impl Node {
     }
 
     /// Lock a bucket that was unlocked for something that failed or is done.
-    pub(in crate::node) fn lock_again(&self, name: &BucketName) {
+    pub fn lock_again(&self, name: &BucketName) {
         let is_unlocked = self.unlocked.lock().contains_key(name);
         if is_unlocked
             && !self.is_served(name)
@@ -345,7 +303,7 @@ impl Node {
     }
 
     /// Lock a bucket at once. Programs in a detached mount and requests that have begun can finish.
-    pub(in crate::node) fn forget_key(&self, name: &BucketName) {
+    pub(crate) fn forget_key(&self, name: &BucketName) {
         if self.unlocked.lock().remove(name).is_some() {
             self.forget_checks(name);
         }
@@ -357,15 +315,15 @@ impl Node {
     }
 
     /// The keys of an encrypted bucket that is open and unlocked.
-    pub(crate) fn unlocked_keys(&self, id: &BucketId) -> Option<Arc<BucketKeys>> {
+    pub fn unlocked_keys(&self, id: &BucketId) -> Option<Arc<BucketKeys>> {
         self.open_bucket(id).filter(|bucket| !self.has_lost_key(bucket))?.keys.clone()
     }
 
     /// The recovery file of an encrypted bucket, for somebody who has its passphrase.
     ///
     /// # Errors
-    /// [`Kind::Unsupported`] if it is not encrypted; as [`Node::mount`] for a wrong passphrase.
-    pub(crate) fn recovery_of(&self, name: &BucketName, request: &api::RecoveryRequest) -> Result<api::Recovery> {
+    /// [`Kind::Unsupported`] if it is not encrypted; as `Mounts::mount` for a wrong passphrase.
+    pub fn recovery_of(&self, name: &BucketName, request: &api::RecoveryRequest) -> Result<api::Recovery> {
         let conf = self.encrypted_conf(name)?;
         let text = recovery_key::text(&self.open_key_file(&conf, &request.passphrase)?.key);
         let content = api::Passphrase(text.as_bytes().to_vec().into());
@@ -373,16 +331,16 @@ impl Node {
     }
 
     /// The configuration of an encrypted bucket.
-    fn encrypted_conf(&self, name: &BucketName) -> Result<BucketConf> {
-        let conf = self.conf(name)?;
-        if !self.is_encrypted(&bucket_id(&conf)?)? {
+    pub fn encrypted_conf(&self, name: &BucketName) -> Result<BucketConf> {
+        let conf = self.catalog.conf(name)?;
+        if !self.catalog.is_encrypted(&bucket_id(&conf)?)? {
             return Err(Error::new(Kind::Unsupported, format!("{name} is not encrypted: it has no passphrase")));
         }
         Ok(conf)
     }
 
     /// The key in the recovery file that somebody gives instead of the passphrase, if it opens this bucket.
-    fn recovered(&self, conf: &BucketConf, request: &api::NewPassphrase) -> Result<Option<BucketKey>> {
+    pub fn recovered(&self, conf: &BucketConf, request: &api::NewPassphrase) -> Result<Option<BucketKey>> {
         let name = &conf.origin;
         let key = match (&request.recovery, &request.recovery_content) {
             (Some(path), _) => recovery_key::load(path)?,
@@ -398,47 +356,44 @@ impl Node {
         }
         Ok(Some(key))
     }
+}
 
-    /// Change the passphrase of an encrypted bucket. No file is encrypted again.
-    ///
-    /// # Errors
-    /// [`Kind::Unsupported`] if it is not encrypted; as [`Node::mount`] for a wrong passphrase; the recovery file is not its own.
-    pub(crate) fn change_passphrase(
-        &self,
-        name: &BucketName,
-        request: &api::NewPassphrase,
-    ) -> Result<api::PassphraseChanged> {
-        let _one_at_a_time = self.lifecycle.lock();
-        let conf = self.encrypted_conf(name)?;
-        if let Some(home) = Copies::of(self).home_of(&conf)? {
-            let error = Error::new(Kind::Refused, format!("{name} is a copy: its home is {home}"));
-            return Err(error.hint(format!("run it there: wizefs bucket passwd {name}")));
-        }
-        if Cluster::of(self).links().is_set_back() || Copies::of(self).is_behind(&bucket_id(&conf)?)? {
-            let error = Error::new(Kind::Busy, format!("{name} is not up to date on this machine yet"));
-            return Err(error.hint("start the other machines, and try again"));
-        }
-        // Otherwise only one of the two key files would change.
-        if self.ledger.space_for_change() != wizefs_ledger::Space::Ample {
-            return Err(Error::new(Kind::NoSpace, "the passphrase is not changed, because the disk is full"));
-        }
-        let was_open = self.open.lock().contains_key(name);
-        let key = match (self.recovered(&conf, request)?, &request.old) {
-            (Some(key), _) => key,
-            // Asked for also while it is unlocked: who finds an open terminal is not its owner.
-            (None, Some(old)) => self.open_key_file(&conf, old)?.key,
-            (None, None) => return Err(Error::new(Kind::Passphrase, "the old passphrase is missing")),
-        };
-        let changed = self.keep_key(&conf, key, &request.new).and_then(|()| {
-            let bucket = self.bucket(name)?;
-            self.restore_key_file(&conf, &bucket)
-        });
-        if !was_open {
-            self.lock_again(name);
-        }
-        changed?;
-        self.seal_or_keep()?;
-        Versions::of(self).erase_key_files(&bucket_id(&conf)?)?;
-        Ok(api::PassphraseChanged { v: api::V, bucket: name.clone() })
+/// The past of a bucket is unlocked while this lives.
+pub(crate) struct PastKeys {
+    bucket: BucketId,
+    keys: Arc<BucketKeys>,
+}
+
+impl OpenBuckets {
+    pub(crate) fn unlock_past(&self, bucket: BucketId, keys: Arc<BucketKeys>) -> Arc<PastKeys> {
+        let unlocked = Arc::new(PastKeys { bucket, keys });
+        let mut all = self.past_keys.lock();
+        all.retain(|keys| keys.strong_count() > 0);
+        all.push(Arc::downgrade(&unlocked));
+        unlocked
     }
+
+    fn past_keys(&self, id: &BucketId) -> Option<Arc<BucketKeys>> {
+        let all = self.past_keys.lock();
+        all.iter().filter_map(Weak::upgrade).find(|past| past.bucket == *id).map(|past| Arc::clone(&past.keys))
+    }
+}
+
+/// The keys of an encrypted bucket, which must be unlocked.
+pub(crate) fn keys_of(buckets: &OpenBuckets, name: &BucketName, id: &BucketId) -> Result<Option<Arc<BucketKeys>>> {
+    if !buckets.catalog.is_encrypted(id)? {
+        return Ok(None);
+    }
+    if is_here(&buckets.catalog, name, id) {
+        return Ok(Some(Arc::new(BucketKeys::new(buckets.key(name)?.secret()))));
+    }
+    buckets.past_keys(id).map(Some).ok_or_else(|| {
+        let error = Error::new(Kind::Passphrase, format!("{name} was encrypted, and is locked"));
+        error.hint(format!("a mount of its past unlocks it: wizefs mount {name} --at WHEN --passfile FILE"))
+    })
+}
+
+/// Whether this is the bucket that has this name on this machine now.
+pub(crate) fn is_here(catalog: &Catalog, name: &BucketName, id: &BucketId) -> bool {
+    catalog.conf(name).and_then(|conf| bucket_id(&conf)).is_ok_and(|present| present == *id)
 }

@@ -1,24 +1,22 @@
 //! What the last check of each bucket has found. It is kept in `buckets/ORIGIN/findings`, so that it outlives the node.
 
-use crate::api::{self, CheckSummary, Difference, EntryState, Finding, Findings, Progress, WirePath};
-use crate::error::{Error, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::state_file;
+use super::OpenBuckets;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
+use wizefs_api::count_differences;
+use wizefs_api::error::{Error, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, CheckSummary, Difference, EntryState, Finding, Findings, Progress, WirePath};
+use wizefs_datadir::state_file;
 use wizefs_fs::BucketPath;
 use wizefs_ledger::TreePath;
 
-/// The most findings of a bucket that are kept.
-const MOST: usize = 10_000;
-
 /// The checks of all buckets.
 #[derive(Default)]
-pub(in crate::node) struct Checks {
+pub struct Checks {
     all: Mutex<BTreeMap<BucketName, Check>>,
     /// Held while findings are changed and saved, so that no change overwrites another.
     changing: Mutex<()>,
@@ -48,103 +46,41 @@ struct Saved {
 }
 
 /// A finished check of a path, or of the whole bucket.
-pub(crate) struct Finished<'a> {
-    pub(crate) bucket: &'a BucketName,
-    pub(crate) path: &'a BucketPath,
+pub struct Finished<'a> {
+    pub bucket: &'a BucketName,
+    pub path: &'a BucketPath,
     /// When it began.
-    pub(crate) time: String,
-    pub(crate) files: u64,
-    pub(crate) findings: Vec<Finding>,
+    pub time: String,
+    pub files: u64,
+    pub findings: Vec<Finding>,
 }
 
 fn none(bucket: &BucketName) -> Findings {
     Findings { v: api::V, bucket: bucket.clone(), checked: None, checking: None, findings: Vec::new() }
 }
 
-/// Whether a finding is about this path or something in it.
-fn is_in(finding: &Finding, path: &BucketPath) -> bool {
-    let (found, above) = (finding.path.text(), String::from_utf8_lossy(path.as_bytes()));
-    found.strip_prefix(&*above).is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || above.is_empty())
-}
-
-/// How many of these are damaged, missing and foreign.
-fn counts(findings: &[Finding]) -> [u64; 3] {
-    let count = |difference| findings.iter().filter(|found| found.difference == difference).count() as u64;
-    [Difference::Damaged, Difference::Missing, Difference::Foreign].map(count)
-}
-
 fn at_least(counts: [u64; 3], least: [u64; 3]) -> [u64; 3] {
     std::array::from_fn(|at| counts[at].max(least[at]))
 }
 
-impl Findings {
-    /// Those at or below a path.
-    pub(crate) fn below(mut self, path: &BucketPath) -> Vec<Finding> {
-        self.findings.retain(|finding| is_in(finding, path));
-        self.findings
+/// Take over what a later check has found.
+fn update(all: &mut Findings, finished: Finished<'_>) {
+    let Finished { path, time, files, findings, .. } = finished;
+    if path.is_root() {
+        all.checked = Some(CheckSummary { time, files, damaged: 0, missing: 0, foreign: 0 });
     }
-
-    /// How many damaged, missing and foreign paths the last check has counted, but whose names are not kept: there were too many, or
-    /// the bucket is encrypted and was locked since.
-    pub(crate) fn unnamed(&self) -> [u64; 3] {
-        let [damaged, missing, foreign] = counts(&self.findings);
-        self.checked.as_ref().map_or([0; 3], |all| {
-            [
-                all.damaged.saturating_sub(damaged),
-                all.missing.saturating_sub(missing),
-                all.foreign.saturating_sub(foreign),
-            ]
-        })
-    }
-
-    /// The findings that add something to these, by their paths.
-    fn news_among<'a>(&self, new: &'a [Finding]) -> BTreeMap<Vec<u8>, &'a Finding> {
-        // A finding without a name may be the same one.
-        if self.unnamed() != [0; 3] {
-            return BTreeMap::new();
-        }
-
-        let mut news: BTreeMap<Vec<u8>, &Finding> = new.iter().map(|found| (found.path.bytes(), found)).collect();
-        for old in &self.findings {
-            let path = old.path.bytes();
-            if news.get(&path).is_some_and(|new| [new.difference, Difference::Damaged].contains(&old.difference)) {
-                news.remove(&path);
-            }
-        }
-        news
-    }
-
-    /// Replace some findings by others. Those without a name still count.
-    fn replace(&mut self, is_over: impl Fn(&Finding) -> bool, mut new: Vec<Finding>) {
-        let unnamed = self.unnamed();
-        self.findings.retain(|finding| !is_over(finding));
-        self.findings.append(&mut new);
-        let named = counts(&self.findings);
-        if let Some(checked) = &mut self.checked {
-            [checked.damaged, checked.missing, checked.foreign] = std::array::from_fn(|at| named[at] + unnamed[at]);
-        }
-        self.findings.truncate(MOST);
-    }
-
-    /// Take over what a later check has found.
-    fn update(&mut self, finished: Finished<'_>) {
-        let Finished { path, time, files, findings, .. } = finished;
-        if path.is_root() {
-            self.checked = Some(CheckSummary { time, files, damaged: 0, missing: 0, foreign: 0 });
-        }
-        self.replace(|finding| is_in(finding, path), findings);
-    }
+    all.replace(|finding| finding.is_in(path), findings);
 }
 
 /// What the last check says about the entries of a listing.
-pub(in crate::node) struct Verdicts<'a> {
+pub(crate) struct Verdicts<'a> {
     found: BTreeMap<Vec<u8>, &'a Finding>,
     /// When the last check began, if all its findings are known.
     complete: Option<jiff::Timestamp>,
 }
 
 impl<'a> Verdicts<'a> {
-    pub(in crate::node) fn of(last: &'a Findings) -> Verdicts<'a> {
+    pub(crate) fn of(last: &'a Findings) -> Verdicts<'a> {
         let checked = last.checked.as_ref().filter(|_| last.unnamed() == [0; 3]);
         Verdicts {
             found: last.findings.iter().map(|found| (found.path.bytes(), found)).collect(),
@@ -153,7 +89,7 @@ impl<'a> Verdicts<'a> {
     }
 
     /// The state and the damaged ranges of an entry, as far as the check knows them.
-    pub(in crate::node) fn state(&self, entry: &api::Entry) -> (EntryState, Vec<(u64, u64)>) {
+    pub(crate) fn state(&self, entry: &api::Entry) -> (EntryState, Vec<(u64, u64)>) {
         let time = |text: &str| text.parse::<jiff::Timestamp>().ok();
         let recorded = entry.recorded.as_deref().and_then(time);
         // What was recorded since then is another content.
@@ -168,19 +104,19 @@ impl<'a> Verdicts<'a> {
     }
 }
 
-impl Node {
+impl OpenBuckets {
     fn findings_file(&self, name: &BucketName) -> PathBuf {
-        self.registry.lock().state_dir(name).join("findings")
+        self.catalog.registry.lock().state_dir(name).join("findings")
     }
 
     /// What the last check of a bucket has found, and how far one is that runs.
-    pub(crate) fn findings(&self, name: &BucketName) -> Findings {
+    pub fn findings(&self, name: &BucketName) -> Findings {
         self.list_notices(name);
         let (last, running) = self.last_check(name);
         Findings { checking: running, ..Findings::clone(&last) }
     }
 
-    pub(in crate::node) fn last_check(&self, name: &BucketName) -> (Arc<Findings>, Option<Progress>) {
+    pub fn last_check(&self, name: &BucketName) -> (Arc<Findings>, Option<Progress>) {
         let known = self.checks.all.lock().get(name).cloned().unwrap_or_default();
         if let Some(last) = known.last {
             return (last, known.running);
@@ -198,7 +134,7 @@ impl Node {
     }
 
     /// The numbers of paths that checks have found damaged, missing and foreign.
-    pub(in crate::node) fn count_findings(&self, name: &BucketName) -> Result<[u64; 3]> {
+    pub fn count_findings(&self, name: &BucketName) -> Result<[u64; 3]> {
         let waiting = self.take_notices(name)?;
         Ok(at_least(self.count_listed(name)?, waiting))
     }
@@ -211,7 +147,7 @@ impl Node {
     }
 
     /// Add findings, unless their paths are listed in the same way, or as damaged.
-    pub(in crate::node) fn add_findings(&self, name: &BucketName, new: Vec<Finding>) {
+    pub(crate) fn add_findings(&self, name: &BucketName, new: Vec<Finding>) {
         if self.last_check(name).0.news_among(&new).is_empty() {
             return;
         }
@@ -223,19 +159,19 @@ impl Node {
         });
     }
 
-    pub(crate) fn note_comparing(&self, name: &BucketName, is_comparing: bool) {
+    pub fn note_comparing(&self, name: &BucketName, is_comparing: bool) {
         self.checks.all.lock().entry(name.clone()).or_default().is_comparing = is_comparing;
     }
 
-    pub(in crate::node) fn is_comparing(&self, name: &BucketName) -> bool {
+    pub(crate) fn is_comparing(&self, name: &BucketName) -> bool {
         self.checks.all.lock().get(name).is_some_and(|check| check.is_comparing)
     }
 
-    pub(in crate::node) fn note_unreadable_folder(&self, name: &BucketName, folder: Option<BucketPath>) {
+    pub(crate) fn note_unreadable_folder(&self, name: &BucketName, folder: Option<BucketPath>) {
         self.checks.all.lock().entry(name.clone()).or_default().unreadable_folder = folder;
     }
 
-    pub(in crate::node) fn unreadable_folder(&self, name: &BucketName) -> Option<BucketPath> {
+    pub(crate) fn unreadable_folder(&self, name: &BucketName) -> Option<BucketPath> {
         self.checks.all.lock().get(name)?.unreadable_folder.clone()
     }
 
@@ -248,19 +184,19 @@ impl Node {
         let check = self.checks.all.lock().get(name).cloned().unwrap_or_default();
         match check.unreadable {
             Some(error) => Err(error.hint(format!("wizefs verify {name}"))),
-            None => Ok(at_least(counts(&last.findings), check.unnamed)),
+            None => Ok(at_least(count_differences(&last.findings), check.unnamed)),
         }
     }
 
     /// Keep what a check has found.
-    pub(crate) fn keep_findings(&self, finished: Finished<'_>) {
+    pub fn keep_findings(&self, finished: Finished<'_>) {
         let name = finished.bucket;
-        self.change_findings(name.clone(), |findings| findings.update(finished));
+        self.change_findings(name.clone(), |findings| update(findings, finished));
         self.list_notices(name);
     }
 
     /// Forget what the last check found at these very paths, because they are right now.
-    pub(in crate::node) fn forget_findings(&self, name: &BucketName, paths: &[WirePath]) {
+    pub fn forget_findings(&self, name: &BucketName, paths: &[WirePath]) {
         let paths: BTreeSet<Vec<u8>> = paths.iter().map(WirePath::bytes).collect();
         let is_over = |finding: &Finding| paths.contains(&finding.path.bytes());
         if self.last_check(name).0.findings.iter().any(is_over) {
@@ -275,13 +211,13 @@ impl Node {
         let mut findings = Findings::clone(&self.last_check(&name).0);
         change(&mut findings);
         // The names of an encrypted bucket are written to no disk.
-        let is_locked = self.conf(&name).and_then(|conf| self.is_locked(&conf)).unwrap_or(Some(false));
+        let is_locked = self.catalog.conf(&name).and_then(|conf| self.is_locked(&conf)).unwrap_or(Some(false));
         let has_stored_names = self.open.lock().get(&name).is_some_and(|bucket| bucket.is_locked);
         let is_encrypted = is_locked.is_some() && !has_stored_names;
         let mut lasting = Saved { findings: findings.clone(), unnamed: [0; 3] };
         if is_encrypted {
             let earlier = self.checks.all.lock().get(&name).map_or([0; 3], |check| check.unnamed);
-            lasting.unnamed = at_least(counts(&findings.findings), earlier);
+            lasting.unnamed = at_least(count_differences(&findings.findings), earlier);
             lasting.findings.findings.clear();
         }
         if let Err(error) = state_file::save(&file, &lasting) {
@@ -292,17 +228,17 @@ impl Node {
             // It was locked during the check.
             self.forget_checks(&name);
         }
-        self.events.verified(self.height(), &name, true);
+        self.chain.events.verified(self.chain.height(), &name, true);
     }
 
     /// Forget what the last check found at these paths, because they were repaired.
-    pub(in crate::node) fn repaired(&self, name: &BucketName, paths: &[TreePath]) {
+    pub fn repaired(&self, name: &BucketName, paths: &[TreePath]) {
         let (last, _) = self.last_check(name);
         if last.findings.is_empty() {
             return;
         }
         for path in paths.iter().filter_map(|path| BucketPath::new(path.as_bytes()).ok()) {
-            if !path.is_root() && last.findings.iter().any(|finding| is_in(finding, &path)) {
+            if !path.is_root() && last.findings.iter().any(|finding| finding.is_in(&path)) {
                 let time = jiff::Timestamp::now().to_string();
                 self.keep_findings(Finished { bucket: name, path: &path, time, files: 0, findings: Vec::new() });
             }
@@ -310,7 +246,7 @@ impl Node {
     }
 
     /// Note how far a check is; `None` when it has ended. Returns false if another one runs already.
-    pub(crate) fn note_check(&self, name: &BucketName, progress: Option<Progress>, begins: bool) -> bool {
+    pub fn note_check(&self, name: &BucketName, progress: Option<Progress>, begins: bool) -> bool {
         let mut checks = self.checks.all.lock();
         let check = checks.entry(name.clone()).or_default();
         if begins && check.running.is_some() {
@@ -319,13 +255,13 @@ impl Node {
         check.running = progress;
         drop(checks);
         if begins || progress.is_none() {
-            self.events.verified(self.height(), name, progress.is_none());
+            self.chain.events.verified(self.chain.height(), name, progress.is_none());
         }
         true
     }
 
     /// The bucket is gone.
-    pub(super) fn forget_checks(&self, name: &BucketName) {
+    pub(crate) fn forget_checks(&self, name: &BucketName) {
         self.checks.all.lock().remove(name);
     }
 }
@@ -343,15 +279,12 @@ mod tests {
     fn findings_without_a_name_still_count() {
         let bucket = BucketName::new("docs").unwrap();
         let mut findings = none(&bucket);
-        let found = (0..=MOST).map(|number| finding(&number.to_string(), Difference::Damaged)).collect();
-        findings.update(Finished {
-            bucket: &bucket,
-            path: &BucketPath::ROOT,
-            time: api::time(1),
-            files: 3,
-            findings: found,
-        });
-        assert_eq!(findings.findings.len(), MOST);
+        let found = (0..=api::MOST_FINDINGS).map(|number| finding(&number.to_string(), Difference::Damaged)).collect();
+        update(
+            &mut findings,
+            Finished { bucket: &bucket, path: &BucketPath::ROOT, time: api::time(1), files: 3, findings: found },
+        );
+        assert_eq!(findings.findings.len(), api::MOST_FINDINGS);
         findings.replace(|_| true, Vec::new());
         assert_eq!(findings.checked.as_ref().unwrap().damaged, 1);
         assert_eq!(Verdicts::of(&findings).complete, None, "any file may be the damaged one");
@@ -364,7 +297,10 @@ mod tests {
         let mut check = |path: &str, found: &[&str]| {
             let path = BucketPath::new(path).unwrap();
             let found = found.iter().map(|path| finding(path, Difference::Damaged)).collect();
-            findings.update(Finished { bucket: &bucket, path: &path, time: api::time(1), files: 3, findings: found });
+            update(
+                &mut findings,
+                Finished { bucket: &bucket, path: &path, time: api::time(1), files: 3, findings: found },
+            );
             let paths: Vec<String> = findings.findings.iter().map(|found| found.path.text().to_owned()).collect();
             (paths.join(" "), findings.checked.as_ref().map(|checked| checked.damaged))
         };

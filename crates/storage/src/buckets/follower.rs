@@ -2,12 +2,12 @@
 //! keeps the rows of the bucket's table, and marks paths that may differ from the chain, so that they are fetched
 //! again.
 
-use crate::error;
-use crate::notary::{bucket_key, trouble};
-pub(crate) use crate::root::rows::{behind as behind_row, seen as seen_row};
+use crate::version_rows::trouble;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_api::error;
+use wizefs_datadir::root::rows::{behind as behind_row, bucket_key, seen as seen_row};
 use wizefs_fs::packs::Packs;
 use wizefs_fs::{BucketPath, Cause, Change, ChangeSink, ContentWriter, Row, RowVisitor, SinkError};
 use wizefs_ledger::{BucketId, Ledger, LedgerError, Space, TreePath};
@@ -17,18 +17,17 @@ const TO_DO: u8 = b't';
 /// Row with the last number that this copy gave to a change. When the bucket is handed over, its numbers continue from
 /// the last one on the chain.
 const LAST: u8 = b'f';
-
 /// Row with [`HasMetadata`].
 const METADATA: u8 = b'm';
 
 /// The key of the row that a new copy has until it has fetched the old versions.
-pub(super) fn history_row(bucket: &BucketId) -> Vec<u8> {
+pub fn history_row(bucket: &BucketId) -> Vec<u8> {
     bucket_key(bucket, b'h', &[])
 }
 
 /// For which paths a copy has got metadata from other nodes, or will when its marked paths are done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum HasMetadata {
+pub enum HasMetadata {
     /// The copy has not asked its home yet.
     None,
     /// For some paths, no node has answered.
@@ -37,13 +36,13 @@ pub(super) enum HasMetadata {
 }
 
 impl HasMetadata {
-    pub(super) fn of(ledger: &Ledger, bucket: &BucketId) -> error::Result<HasMetadata> {
+    pub fn of(ledger: &Ledger, bucket: &BucketId) -> error::Result<HasMetadata> {
         let row = ledger.local(&bucket_key(bucket, METADATA, &[]))?;
         let is_it = |has: &HasMetadata| row == has.row(bucket).1;
         Ok([HasMetadata::All, HasMetadata::Most].into_iter().find(is_it).unwrap_or(HasMetadata::None))
     }
 
-    pub(super) fn set(self, ledger: &Ledger, bucket: &BucketId) -> error::Result<()> {
+    pub fn set(self, ledger: &Ledger, bucket: &BucketId) -> error::Result<()> {
         Ok(ledger.write_local(&[self.row(bucket)])?)
     }
 
@@ -53,13 +52,13 @@ impl HasMetadata {
 }
 
 /// Make the rows of a bucket that becomes a copy at this position in the log. Everything in it is marked.
-pub(super) fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 3] {
+pub fn rows_of_new_copy(bucket: &BucketId, position: u64) -> [wizefs_ledger::Row; 3] {
     let seen = (seen_row(bucket), Some(position.to_be_bytes().to_vec()));
     [to_do(bucket, &[], ToDo::Deep), HasMetadata::All.row(bucket), seen]
 }
 
 /// Make the rows that delete what only copies have.
-pub(crate) fn rows_of_copy(bucket: &BucketId) -> [wizefs_ledger::Row; 4] {
+pub fn rows_of_copy(bucket: &BucketId) -> [wizefs_ledger::Row; 4] {
     [seen_row(bucket), behind_row(bucket), bucket_key(bucket, LAST, &[]), bucket_key(bucket, METADATA, &[])]
         .map(|key| (key, None))
 }
@@ -70,7 +69,7 @@ thread_local! {
 }
 
 /// Do `work`, which updates copies from the chain. Nothing else may change them.
-pub(crate) fn following<T>(work: impl FnOnce() -> T) -> T {
+pub fn following<T>(work: impl FnOnce() -> T) -> T {
     /// Restores the flag even if the work panics, because threads are reused and calls are nested.
     struct Ended(bool);
     impl Drop for Ended {
@@ -84,7 +83,7 @@ pub(crate) fn following<T>(work: impl FnOnce() -> T) -> T {
 
 /// How to compare a marked path with the chain. Each way includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum ToDo {
+pub enum ToDo {
     /// Compare the chain with what the copy's table has for the path.
     Look,
     /// If it is a folder, also compare everything below it.
@@ -108,23 +107,23 @@ impl ToDo {
 }
 
 /// The marked paths of a copy.
-pub(super) struct Marks<'a> {
+pub struct Marks<'a> {
     ledger: &'a Ledger,
     bucket: &'a BucketId,
 }
 
 impl<'a> Marks<'a> {
-    pub(super) fn of(ledger: &'a Ledger, bucket: &'a BucketId) -> Marks<'a> {
+    pub fn of(ledger: &'a Ledger, bucket: &'a BucketId) -> Marks<'a> {
         Marks { ledger, bucket }
     }
 
-    pub(super) fn get(&self, path: &TreePath) -> error::Result<Option<ToDo>> {
+    pub fn get(&self, path: &TreePath) -> error::Result<Option<ToDo>> {
         let row = self.ledger.local(&bucket_key(self.bucket, TO_DO, path.as_bytes()))?;
         Ok(row.map(|row| ToDo::of(&row)))
     }
 
     /// Mark a path, unless it has a stronger mark.
-    pub(super) fn add(&self, path: &TreePath, what: ToDo) -> error::Result<()> {
+    pub fn add(&self, path: &TreePath, what: ToDo) -> error::Result<()> {
         if self.get(path)? >= Some(what) {
             return Ok(());
         }
@@ -132,13 +131,13 @@ impl<'a> Marks<'a> {
     }
 
     /// The marks of the folders above a path, from its own folder up to the root.
-    pub(super) fn above(&self, path: &TreePath) -> error::Result<Vec<Option<ToDo>>> {
+    pub fn above(&self, path: &TreePath) -> error::Result<Vec<Option<ToDo>>> {
         let folder_of = |path: &TreePath| path.split().map(|(folder, _)| folder);
         std::iter::successors(folder_of(path), folder_of).map(|folder| self.get(&folder)).collect()
     }
 
     /// Mark `to`, because the copy has moved `from` there, and take the marks below `from` along.
-    pub(super) fn follow_move(&self, from: &TreePath, to: &TreePath) -> error::Result<()> {
+    pub fn follow_move(&self, from: &TreePath, to: &TreePath) -> error::Result<()> {
         let key =
             |path: &TreePath, rest: &[u8]| bucket_key(self.bucket, TO_DO, &[path.as_bytes(), b"/", rest].concat());
         let (prefix, mut rows) = (key(from, b""), Vec::new());
@@ -155,7 +154,7 @@ impl<'a> Marks<'a> {
 }
 
 /// Receives the changes in one copy.
-pub(crate) struct Follower {
+pub struct Follower {
     ledger: Arc<Ledger>,
     bucket: BucketId,
     /// Why programs cannot change the copy.
@@ -165,12 +164,7 @@ pub(crate) struct Follower {
 
 impl Follower {
     /// The sink of a bucket that is changed on the node `home`, or of one that is behind.
-    pub(crate) fn new(
-        ledger: Arc<Ledger>,
-        bucket: BucketId,
-        home: Option<String>,
-        packs: Option<Arc<Packs>>,
-    ) -> Follower {
+    pub fn new(ledger: Arc<Ledger>, bucket: BucketId, home: Option<String>, packs: Option<Arc<Packs>>) -> Follower {
         let why = match home {
             Some(home) => format!("this is a copy: files are changed on {home}"),
             None => "the newest files are still being fetched from the other machines".to_owned(),
@@ -180,17 +174,17 @@ impl Follower {
 }
 
 /// Make the row that marks a path.
-pub(crate) fn to_do(bucket: &BucketId, path: &[u8], what: ToDo) -> wizefs_ledger::Row {
+pub fn to_do(bucket: &BucketId, path: &[u8], what: ToDo) -> wizefs_ledger::Row {
     (bucket_key(bucket, TO_DO, path), Some(vec![what.to_byte()]))
 }
 
 /// Make the row that removes the mark from a path.
-pub(crate) fn done(bucket: &BucketId, path: &TreePath) -> wizefs_ledger::Row {
+pub fn done(bucket: &BucketId, path: &TreePath) -> wizefs_ledger::Row {
     (bucket_key(bucket, TO_DO, path.as_bytes()), None)
 }
 
 /// Get the first `most` marked paths of a copy that are wanted, in order.
-pub(crate) fn all_to_do(
+pub fn all_to_do(
     ledger: &Ledger,
     bucket: &BucketId,
     most: usize,
@@ -246,7 +240,7 @@ impl ChangeSink for Follower {
     }
 
     fn has_link(&self, path: &BucketPath, target: &[u8]) -> Result<bool, SinkError> {
-        crate::notary::has_link(&self.ledger, &self.bucket, path, target)
+        crate::chain::notary::has_link(&self.ledger, &self.bucket, path, target)
     }
 
     fn version_writer(&self) -> Option<Arc<dyn ContentWriter>> {

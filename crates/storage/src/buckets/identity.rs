@@ -1,18 +1,11 @@
 //! Recognises the backing of a bucket. While its disk is absent, its path may lead to something else, which must not be used.
 
-use super::backing;
-use super::conf::bucket_id;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName, pasted};
-use crate::node::Node;
-use crate::node::copies::Copies;
-use crate::node::mounts::guard::Guard;
-use crate::node::mounts::in_place;
-use crate::node::mounts::mountpoint::{self, MountedThere};
-use crate::node::past::top_folder;
-use crate::node::snapshots::RightsAt;
-use crate::registry::BucketConf;
-use crate::state_file;
+use super::OpenBuckets;
+use super::rights::{RightsAt, top_folder};
+use crate::catalog::backing;
+use crate::catalog::conf::bucket_id;
+use crate::catalog::mountpoint::{self, MountedThere};
+use crate::snapshots::Snapshots;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsStr;
 use std::fs::{File, Permissions};
@@ -22,22 +15,28 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName, pasted};
+use wizefs_api::warning::{self, Warning};
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::state_file;
 use wizefs_fs::AnyBucket;
-use wizefs_fs::vfs::{Ino, ReadFs};
-use wizefs_ledger::TreePath;
+use wizefs_fs::vfs::Ino;
+use wizefs_fs::vfs::ReadFs;
+use wizefs_ledger::{BucketId, TreePath};
 
 /// How many recorded files are looked for in a folder that may be a restored copy. Half of them must be there.
 const SAMPLE: usize = 64;
 
 /// The content of `buckets/ORIGIN/backing.json`. It has no device number, because that changes at a reboot.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Identity {
-    path: PathBuf,
-    inode: u64,
-    created: Option<SystemTime>,
-    fsid: u64,
+pub(crate) struct Identity {
+    pub(crate) path: PathBuf,
+    pub(crate) inode: u64,
+    pub(crate) created: Option<SystemTime>,
+    pub(crate) fsid: u64,
     /// Where its file system is mounted.
-    disk: PathBuf,
+    pub(crate) disk: PathBuf,
 }
 
 impl Identity {
@@ -76,36 +75,36 @@ enum Found {
 }
 
 /// For an adopted folder, a sentence that continues a hint.
-pub(in crate::node) fn if_moved(conf: &BucketConf) -> String {
-    match in_place::is_possible(conf) {
+pub fn if_moved(conf: &BucketConf) -> String {
+    match backing::is_possible(conf) {
         true => format!(". If it was renamed or moved: wizefs mount {} NEW_PATH --in-place", conf.origin),
         false => String::new(),
     }
 }
 
 /// The backing of one bucket.
-pub(in crate::node) struct Backing<'a> {
-    node: &'a Node,
+pub struct Backing<'a> {
+    buckets: &'a OpenBuckets,
     conf: &'a BucketConf,
 }
 
 impl<'a> Backing<'a> {
-    pub(in crate::node) fn of(node: &'a Node, conf: &'a BucketConf) -> Backing<'a> {
-        Backing { node, conf }
+    pub fn of(buckets: &'a OpenBuckets, conf: &'a BucketConf) -> Backing<'a> {
+        Backing { buckets, conf }
     }
 
     /// Fail with [`Kind::FileMissing`] unless the path leads to the backing.
-    pub(in crate::node) fn require(&self) -> Result<()> {
+    pub fn require(&self) -> Result<()> {
         self.judge(self.find()?)
     }
 
     /// Whether the path leads to a folder of the file system on which the backing's disk is usually mounted.
-    pub(in crate::node) fn lacks_disk(&self) -> bool {
+    pub fn lacks_disk(&self) -> bool {
         matches!(self.find(), Ok(Found::NoDisk(_)))
     }
 
     /// Whether the path leads to the very folder that a saved identity describes.
-    pub(in crate::node) fn has_identity(&self, saved: &[u8]) -> bool {
+    pub fn has_identity(&self, saved: &[u8]) -> bool {
         match (serde_json::from_slice::<Identity>(saved), Identity::of(&self.conf.originpath)) {
             (Ok(known), Ok(present)) => {
                 known.created.is_some() && (known.inode, known.created) == (present.inode, present.created)
@@ -115,14 +114,14 @@ impl<'a> Backing<'a> {
     }
 
     /// Where the disk of a saved identity was mounted, if nothing is mounted there now.
-    pub(in crate::node) fn absent_disk(saved: &[u8]) -> Result<Option<PathBuf>> {
+    pub fn absent_disk(saved: &[u8]) -> Result<Option<PathBuf>> {
         // Older versions have saved none.
         let Ok(known) = serde_json::from_slice::<Identity>(saved) else { return Ok(None) };
         Ok((mountpoint::mounted_at(&known.disk)? == MountedThere::Nothing).then_some(known.disk))
     }
 
     /// Whether entries were added to the folder at its path since the backing was first seen.
-    pub(in crate::node) fn has_newer_entries(&self) -> bool {
+    pub(crate) fn has_newer_entries(&self) -> bool {
         let modified = |path: &Path| path.metadata().and_then(|found| found.modified()).ok();
         modified(&self.conf.originpath) > modified(&self.file())
     }
@@ -143,9 +142,9 @@ impl<'a> Backing<'a> {
 
     /// Give a folder that replaces the backing the owner, mode and ACLs of the old one, before a snapshot has the new ones. If those
     /// are unknown, an empty one is closed, because they may have been all that kept other users out.
-    fn prepare_replacement(&self) -> Result<()> {
-        let Backing { node, conf } = *self;
-        if conf.kind()? != BucketKind::Loopback || conf.importing || Copies::of(node).follows(conf)? {
+    pub fn prepare_replacement(&self) -> Result<()> {
+        let Backing { buckets, conf } = *self;
+        if conf.kind()? != BucketKind::Loopback || conf.importing || buckets.catalog.follows(conf)? {
             return Ok(());
         }
         let (id, folder) = (bucket_id(conf)?, &conf.originpath);
@@ -162,9 +161,9 @@ impl<'a> Backing<'a> {
             Error::io(Kind::Failed, format!("cannot set the permissions of {}", folder.display()), &e)
         };
         let top = File::open(folder).map_err(failed)?;
-        let past = node.ledger.past(&id, &mut |_| ControlFlow::Continue(()))?;
+        let past = buckets.ledger.past(&id, &mut |_| ControlFlow::Continue(()))?;
         let rights = past.map(|past| {
-            RightsAt::new(node, &past, past.end())?.of(node, &TreePath::root(), &top_folder(&id, None), None)
+            RightsAt::new(buckets, &past, past.end())?.of(buckets, &TreePath::root(), &top_folder(&id, None), None)
         });
         match rights.transpose()?.filter(|rights| rights.is_listed) {
             // An ordinary user cannot set the owner or the group. The entry then gets fewer permissions.
@@ -178,8 +177,8 @@ impl<'a> Backing<'a> {
     }
 
     /// Whether the bucket is open, and its path now leads to another folder.
-    pub(in crate::node) fn is_replaced(&self) -> bool {
-        let Some(bucket) = self.node.open.lock().get(&self.conf.origin).cloned() else { return false };
+    pub fn is_replaced(&self) -> bool {
+        let Some(bucket) = self.buckets.open.lock().get(&self.conf.origin).cloned() else { return false };
         let Some(AnyBucket::Loopback(open)) = bucket.fs_at_once().map(|fs| fs.stored()) else { return false };
 
         match (open.vfs().getattr(Ino::ROOT), std::fs::metadata(&self.conf.originpath)) {
@@ -188,26 +187,26 @@ impl<'a> Backing<'a> {
         }
     }
 
-    fn is_adopted_folder(&self) -> Result<bool> {
+    pub fn is_adopted_folder(&self) -> Result<bool> {
         Ok(self.conf.adopted && self.conf.kind()? == BucketKind::Loopback)
     }
 
-    fn file(&self) -> PathBuf {
-        self.node.registry.lock().state_dir(&self.conf.origin).join("backing.json")
+    pub(crate) fn file(&self) -> PathBuf {
+        self.buckets.catalog.registry.lock().state_dir(&self.conf.origin).join("backing.json")
     }
 
-    fn known(&self) -> Option<Identity> {
+    pub(crate) fn known(&self) -> Option<Identity> {
         // Without it, the folder is recognised by its files.
         let known: Option<Identity> = state_file::load(&self.file()).unwrap_or_default();
         known.filter(|known| known.path == self.conf.originpath)
     }
 
     /// Save the identity of what is at its path now.
-    pub(in crate::node) fn remember(&self) -> Result<()> {
+    pub fn remember(&self) -> Result<()> {
         let present = Identity::of(&self.conf.originpath)?;
         // The disk of the root folder cannot be late.
-        let matters =
-            self.is_adopted_folder()? || present.disk != mountpoint::of_disk(&mountpoint::real(self.node.root.path()))?;
+        let matters = self.is_adopted_folder()?
+            || present.disk != mountpoint::of_disk(&mountpoint::real(self.buckets.root.path()))?;
         let known = self.known();
         if let Some(known) = &known
             && known.created.is_some()
@@ -223,14 +222,16 @@ impl<'a> Backing<'a> {
     /// The intents of a crash are about the former backing.
     fn abandon_recovery(&self) -> Result<()> {
         let name = &self.conf.origin;
-        if self.conf.kind()? != BucketKind::Loopback || self.node.open.lock().contains_key(name) {
+        if self.conf.kind()? != BucketKind::Loopback || self.buckets.open.lock().contains_key(name) {
             return Ok(());
         }
 
-        let state = self.node.registry.lock().state_dir(name);
+        let state = self.buckets.catalog.registry.lock().state_dir(name);
         if wizefs_fs::recover::Session::abandon(&state)? {
-            let copies = Copies::of(self.node);
-            copies.note_warnings(name, copies.advise_rollback(name, &bucket_id(self.conf)?, "after wizefs repair")?)?;
+            self.buckets.note_warnings(
+                name,
+                self.buckets.advise_rollback(name, &bucket_id(self.conf)?, "after wizefs repair")?,
+            )?;
         }
         Ok(())
     }
@@ -291,14 +292,14 @@ impl<'a> Backing<'a> {
     }
 
     /// How many of some recorded files are in the folder, and how many were looked for.
-    fn sample(&self) -> Result<(usize, usize)> {
+    pub(crate) fn sample(&self) -> Result<(usize, usize)> {
         let files = self.some_files()?;
         Ok((files.iter().filter(|file| file.symlink_metadata().is_ok()).count(), files.len()))
     }
 
     fn some_files(&self) -> Result<Vec<PathBuf>> {
         let mut files: Vec<PathBuf> = Vec::new();
-        let visited = self.node.ledger.entries(&bucket_id(self.conf)?, &mut |path, entry| {
+        let visited = self.buckets.ledger.entries(&bucket_id(self.conf)?, &mut |path, entry| {
             if entry.leaf().is_some() {
                 files.push(self.conf.originpath.join(OsStr::from_bytes(path.as_bytes())));
             }
@@ -332,10 +333,10 @@ fn refilling(name: &BucketName) -> String {
     format!("wizefs mount {name} --new-backing; wizefs repair {name}")
 }
 
-impl Node {
+impl OpenBuckets {
     /// Accept a folder that was deleted and made again on the same disk, so that a repair can fill it.
-    pub(crate) fn accept_recreated_backing(&self, name: &BucketName) -> Result<()> {
-        let conf = self.conf(name)?;
+    pub fn accept_recreated_backing(&self, name: &BucketName) -> Result<()> {
+        let conf = self.catalog.conf(name)?;
         let backing = Backing::of(self, &conf);
         // Opening the bucket reports an error.
         if self.is_served(name) || !matches!(backing.find(), Ok(Found::Recreated)) {
@@ -346,74 +347,10 @@ impl Node {
         backing.remember()
     }
 
-    /// Follow an adopted folder that has left its path for this one. It is recognised by its inode, or on another disk by its files.
-    /// For a caller that holds the lifecycle lock.
-    pub(in crate::node) fn follow_backing(&self, conf: BucketConf, folder: &Path) -> Result<BucketConf> {
-        let old = Backing::of(self, &conf);
-        let moved = BucketConf { originpath: mountpoint::real(folder), ..conf.clone() };
-        let is_elsewhere = moved.originpath != mountpoint::real(&conf.originpath) && folder.is_dir();
-        if !is_elsewhere || !old.is_adopted_folder()? || old.require().is_ok() {
-            return Ok(conf);
-        }
-
-        let new = Backing::of(self, &moved);
-        // Without it, the folder is recognised by its files.
-        let saved = std::fs::read(old.file()).unwrap_or_default();
-        let (found, recorded) = new.sample()?;
-        if new.has_identity(&saved) || (recorded > 0 && 2 * found >= recorded) {
-            self.note_path(&conf, folder)
-        } else {
-            Ok(conf)
-        }
-    }
-
-    /// Give an adopted folder another path, whatever is there.
-    pub(crate) fn move_backing(&self, name: &BucketName, folder: &Path) -> Result<()> {
-        let _one_at_a_time = self.lifecycle.lock();
-        let conf = self.conf(name)?;
-        self.refuse_mounted(name)?;
-        if !Backing::of(self, &conf).is_adopted_folder()? || !folder.is_absolute() {
-            return Err(Error::new(Kind::Usage, "only an adopted folder can get another path, which must be absolute"));
-        }
-        self.note_path(&conf, folder).map(drop)
-    }
-
-    fn note_path(&self, conf: &BucketConf, folder: &Path) -> Result<BucketConf> {
-        let name = &conf.origin;
-        let mut others = self.backings();
-        others.retain(|(other, _)| other != name);
-        let moved = BucketConf { originpath: backing::folder(folder, &self.root, &others)?, ..conf.clone() };
-        crate::registry::text_of(&moved.originpath)?;
-
-        self.close_bucket(name)?;
-        Guard::release_at(self, &moved.originpath);
-        let (known, new) = (Backing::of(self, conf).known(), Backing::of(self, &moved));
-        self.registry.lock().put_bucket(&moved)?;
-        tracing::info!(bucket = %name, folder = %moved.originpath.display(), "its folder has moved");
-
-        // The old identity tells whether this is a replacement.
-        state_file::save(&new.file(), &known.map(|known| Identity { path: moved.originpath.clone(), ..known }))?;
-        new.prepare_replacement()?;
-        new.remember().map(|()| moved)
-    }
-
-    /// Accept what is now at the path of a backing.
-    pub(crate) fn accept_backing(&self, name: &BucketName) -> Result<()> {
-        let _one_at_a_time = self.lifecycle.lock();
-        let conf = self.conf(name)?;
-        let backing = Backing::of(self, &conf);
-        self.refuse_mounted(name)?;
-        let folder = &conf.originpath;
-        if !backing::is_there(&conf)? {
-            let error = Error::new(Kind::FileMissing, format!("{} does not exist", folder.display()));
-            return Err(error.hint("create or restore it, and run this command again"));
-        }
-
-        Guard::release_at(self, folder);
-        backing.prepare_replacement()?;
-        backing.remember()?;
-        // The caller mounts it next, perhaps with other options.
-        self.attempts.end(name);
-        Ok(())
+    /// Where the node cannot return to a snapshot itself: the command that does, if that is needed.
+    pub fn advise_rollback(&self, name: &BucketName, id: &BucketId, when: &str) -> Result<Option<Warning>> {
+        let snapshots = Snapshots::of(&self.ledger, id);
+        let Some(snapshot) = snapshots.last_resort()? else { return Ok(None) };
+        Ok(Some(warning::rollback_advised(name, &when, &snapshots.describe(self, name, &snapshot)?.short())))
     }
 }

@@ -1,14 +1,15 @@
 //! Closes buckets that nobody uses. An open one has threads and descriptors, and keeps the owner of an adopted folder from removing
 //! its disk. A closed bucket is opened again when it is needed.
 
+use super::OpenBuckets;
 use super::identity::Backing;
-use crate::api::MountState;
-use crate::error::Result;
-use crate::name::{BucketKind, BucketName};
-use crate::node::snapshots::Snapshots;
-use crate::node::{Node, OpenBucket};
+use super::open_bucket::OpenBucket;
+use crate::snapshots::Snapshots;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use wizefs_api::MountState;
+use wizefs_api::error::Result;
+use wizefs_api::name::{BucketKind, BucketName};
 use wizefs_fs::AnyBucket;
 
 /// An adopted folder is closed if it was not used during this many checks of the mounts. Reopening it for each request of a
@@ -21,11 +22,11 @@ const LOOKS_OF_REST: u32 = 3;
 
 impl OpenBucket {
     /// Note that the bucket is in use.
-    pub(in crate::node) fn is_used(&self) {
+    pub(crate) fn is_used(&self) {
         self.unused.store(0, Ordering::Relaxed);
     }
 
-    pub(in crate::node) fn is_archive(&self) -> bool {
+    pub(crate) fn is_archive(&self) -> bool {
         matches!(self.fs_at_once().as_deref(), Some(AnyBucket::Lz(_) | AnyBucket::Zip(_)))
     }
 
@@ -34,9 +35,9 @@ impl OpenBucket {
     }
 }
 
-impl Node {
+impl OpenBuckets {
     /// Close the buckets that have not been used for a while.
-    pub(in crate::node) fn let_unused_go(&self) {
+    pub(crate) fn let_unused_go(&self) {
         let mut unmounted = Vec::new();
         for bucket in self.open_buckets() {
             if bucket.mount.try_lock().is_some_and(|mount| mount.is_none())
@@ -49,7 +50,7 @@ impl Node {
         unmounted.sort();
         for (rank, (looks, is_adopted_folder, name)) in unmounted.into_iter().enumerate() {
             if (is_adopted_folder && looks >= LOOKS) || (rank >= KEPT && looks >= LOOKS_OF_REST) {
-                let Some(one_at_a_time) = self.lifecycle.try_lock() else { return };
+                let Some(one_at_a_time) = self.catalog.lifecycle.try_lock() else { return };
                 self.close_idle(&name);
                 parking_lot::MutexGuard::unlock_fair(one_at_a_time);
             }
@@ -57,7 +58,7 @@ impl Node {
     }
 
     /// Close a bucket at once if it adopted a folder. For a caller that holds the lifecycle lock.
-    pub(in crate::node) fn let_go(&self, name: &BucketName) {
+    pub(crate) fn let_go(&self, name: &BucketName) {
         let open = self.open.lock().get(name).cloned();
         if open.is_some_and(|bucket| bucket.is_adopted_folder()) {
             self.close_idle(name);
@@ -65,11 +66,11 @@ impl Node {
     }
 
     /// Whether a bucket is closed, and opening it would find nothing to record.
-    pub(in crate::node) fn is_closed_cleanly(&self, name: &BucketName) -> Result<bool> {
+    pub(crate) fn is_closed_cleanly(&self, name: &BucketName) -> Result<bool> {
         if self.open.lock().contains_key(name) {
             return Ok(false);
         }
-        let conf = self.conf(name)?;
+        let conf = self.catalog.conf(name)?;
         Ok(conf.kind()? == BucketKind::Loopback
             && Backing::of(self, &conf).require().is_ok()
             && !self.has_unrecorded(name)?)
@@ -89,7 +90,7 @@ impl Node {
             return;
         }
         // A closed bucket has no timer. After an error, the next sync takes the snapshot.
-        if Snapshots::of(self, &bucket.id).are_behind().unwrap_or(false) {
+        if Snapshots::of(&self.ledger, &bucket.id).are_behind(&self.repositories).unwrap_or(false) {
             drop(bucket.fs.read().snapshot());
         }
         // Held until the bucket is closed. Otherwise another request could open it a second time.

@@ -1,31 +1,32 @@
 //! Turns what a bucket's recorder has noticed into findings and problems, so that nobody has to wait for the next check.
 
-use crate::api::{Difference, Finding};
-use crate::error::{Result, listed_among};
-use crate::name::BucketName;
-use crate::node::buckets::bucket_id;
-use crate::node::chain::marks::is_foreign;
-use crate::node::copies::Copies;
-use crate::node::exclusions::Exclusions;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::health::check_times::{CheckTimes, Target};
-use crate::node::health::incidents;
-use crate::node::{Node, OpenBucket};
-use crate::notary::bucket_key;
-use crate::problem::{Code, Problem};
+use super::OpenBuckets;
+use super::open_bucket::OpenBucket;
+use crate::catalog::check_files::Target;
+use crate::catalog::conf::bucket_id;
+use crate::catalog::incidents;
+use crate::chain::marks::is_foreign;
+use crate::exclusions::Exclusions;
+use crate::ledger_paths::tree_path;
 use std::ops::ControlFlow;
+
+use wizefs_api::error::{Result, listed_among};
+use wizefs_api::name::BucketName;
+use wizefs_api::problem::{Code, Problem};
+use wizefs_api::{Difference, Finding};
+use wizefs_datadir::root::rows::bucket_key;
 use wizefs_fs::{AnyBucket, BucketPath, Notice};
-use wizefs_ledger::{BucketId, Cause, FileBody, FileOp, History, Order, TreePath};
+use wizefs_ledger::{BucketId, Cause, Entry, FileBody, FileOp, LogScope, Order, TreePath};
 
 /// Problems are stored and mailed, so they never name an encrypted file.
 fn encrypted_files(name: &BucketName, count: u64) -> String {
     format!("encrypted files of {name} ({count})")
 }
 
-impl Node {
+impl OpenBuckets {
     /// List the notices of a bucket. Returns the numbers of damaged, missing and foreign paths that wait until it is open.
-    pub(in crate::node) fn take_notices(&self, name: &BucketName) -> Result<[u64; 3]> {
-        let Ok(id) = self.conf(name).and_then(|conf| bucket_id(&conf)) else {
+    pub(super) fn take_notices(&self, name: &BucketName) -> Result<[u64; 3]> {
+        let Ok(id) = self.catalog.conf(name).and_then(|conf| bucket_id(&conf)) else {
             // That is a problem of its own.
             return Ok([0; 3]);
         };
@@ -42,7 +43,7 @@ impl Node {
 
         let bucket = self.open_bucket(&id);
         let fs = bucket.as_ref().and_then(|bucket| bucket.fs_at_once());
-        let is_copy = Copies::of(self).is_copy(&id)?;
+        let is_copy = self.catalog.is_copy(&id)?;
         let exclusions = Exclusions::of(self, &id)?;
         let mut waiting = [0; 3];
         let mut findings: Vec<Finding> = Vec::new();
@@ -74,7 +75,7 @@ impl Node {
         let entry = self.ledger.entry(&bucket.id, &tree_path(stored)?)?;
         let Ok(is_unrecorded) = fs.inspect(stored).and_then(|_| fs.has_unrecorded(stored)) else {
             // It may have been moved.
-            CheckTimes::of(self).request(&Target::Files(bucket.name.clone()));
+            self.catalog.request_check(&Target::Files(bucket.name.clone()));
             return Ok(None);
         };
 
@@ -90,18 +91,18 @@ impl Node {
     }
 
     /// The files of this machine whose contents were found after a crash, which was noticed at this time. Encrypted ones are counted.
-    pub(crate) fn recovered_files(&self, noticed_us: u64) -> Result<Vec<String>> {
+    pub fn recovered_files(&self, noticed_us: u64) -> Result<Vec<String>> {
         let from = self.first_index_since(noticed_us)?;
         let mut files: Vec<String> = Vec::new();
-        for name in self.bucket_names() {
+        for name in self.catalog.bucket_names() {
             // `problems` reports an unreadable description separately.
-            let Ok(id) = self.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
-            if Copies::of(self).is_copy(&id)? {
+            let Ok(id) = self.catalog.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
+            if self.catalog.is_copy(&id)? {
                 continue;
             }
 
             let paths = self.recovered_paths(id, from)?;
-            if !self.is_encrypted(&id)? {
+            if !self.catalog.is_encrypted(&id)? {
                 files.extend(paths.iter().map(|path| format!("{name}/{path}")));
             } else if !paths.is_empty() {
                 files.push(encrypted_files(&name, paths.len() as u64));
@@ -116,7 +117,7 @@ impl Node {
 
         let mut paths: Vec<TreePath> = Vec::new();
         let mut seen = 0;
-        let visited = self.ledger.visit_history(&History::Bucket(id), Order::OldestFirst, Some(from), &mut |logged| {
+        let visited = self.ledger.visit_history(&LogScope::Bucket(id), Order::OldestFirst, Some(from), &mut |logged| {
             let change = logged.as_ref().and_then(|logged| logged.transaction.as_ref()?.file());
             if let Some(FileBody { cause: Cause::Recovered, op: FileOp::Put(put), .. }) = change {
                 paths.push(put.path.clone());
@@ -145,23 +146,36 @@ impl Node {
     }
 
     /// Raise the problem for bytes that are gone without a version.
-    pub(in crate::node) fn note_lost(&self, name: &BucketName, paths: &[String]) -> Result<()> {
+    pub(crate) fn note_lost(&self, name: &BucketName, paths: &[String]) -> Result<()> {
         if paths.is_empty() { Ok(()) } else { self.note_lost_among(name, paths, paths.len() as u64) }
     }
 
     /// Whether that problem is not acknowledged yet.
-    pub(in crate::node) fn has_lost_bytes(&self, name: &BucketName) -> bool {
-        incidents::has_about(self, Code::BYTES_LOST, name.as_str())
+    pub(crate) fn has_lost_bytes(&self, name: &BucketName) -> bool {
+        incidents::has_about(&self.root, Code::BYTES_LOST, name.as_str())
     }
 
-    /// As [`Node::note_lost`], if `count` contents are gone in all.
-    pub(in crate::node) fn note_lost_among(&self, name: &BucketName, paths: &[String], count: u64) -> Result<()> {
-        let id = bucket_id(&self.conf(name)?)?;
-        let named = if self.is_encrypted(&id)? { encrypted_files(name, count) } else { listed_among(paths, count) };
+    /// As [`OpenBuckets::note_lost`], if `count` contents are gone in all.
+    pub(crate) fn note_lost_among(&self, name: &BucketName, paths: &[String], count: u64) -> Result<()> {
+        let id = bucket_id(&self.catalog.conf(name)?)?;
+        let named =
+            if self.catalog.is_encrypted(&id)? { encrypted_files(name, count) } else { listed_among(paths, count) };
         let message = format!("bytes that were replaced or removed, and have no version: {named}");
         let remedy = format!(
             "check these files. Change them only in the mount, and check the space with wizefs bucket versions {name}"
         );
-        incidents::note(self, &Problem::new(Code::BYTES_LOST, name, message, remedy), self.runner.now_us())
+        incidents::note(&self.catalog, &Problem::new(Code::BYTES_LOST, name, message, remedy), self.runner.now_us())
+    }
+
+    /// Whether a file of a surviving folder was saved after its record, and before the rescue. A failing disk changes no time.
+    pub(crate) fn is_later_save(&self, id: &BucketId, entry: &Entry, mtime_ns: i64) -> Result<bool> {
+        let row = self.ledger.local(&bucket_key(id, SURVIVED, &[]))?;
+        let Some(rescued_us) = row.and_then(|row| row.try_into().ok()).map(i64::from_be_bytes) else {
+            return Ok(false);
+        };
+        Ok(entry.leaf().is_some_and(|leaf| leaf.mtime_ns != mtime_ns) && mtime_ns / 1000 <= rescued_us)
     }
 }
+
+/// The tag of the row that lets an interrupted rescue continue with the same decision. It has the time of the rescue.
+pub const SURVIVED: u8 = b'%';

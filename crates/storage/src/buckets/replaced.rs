@@ -3,15 +3,15 @@
 //! They go to `ROOT/replaced/BUCKET/TIME-ID/`, with the beginning of the bucket's id. Those of an encrypted bucket are saved as they are
 //! stored. `versions/saved_files.rs` removes them when they have become versions, or are erased.
 
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
+use super::OpenBuckets;
 use std::ffi::OsStr;
 use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt, symlink};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
 use wizefs_ledger::{BucketId, TreePath};
 
@@ -19,7 +19,6 @@ use wizefs_ledger::{BucketId, TreePath};
 const CHUNK_BYTES: usize = 1 << 20;
 /// A failing disk loses at least this many bytes.
 const PAGE_BYTES: usize = 4096;
-
 /// The folder in the root.
 const TOP: &str = "replaced";
 /// The time in the name of a folder, in UTC.
@@ -28,7 +27,7 @@ const TIME: &str = "%Y%m%dT%H%M%S%.6fZ";
 const ID_DIGITS: usize = 12;
 
 /// The folder of one repair. It is created with its first file.
-pub(crate) struct Replaced {
+pub struct Replaced {
     bucket: BucketName,
     backing: PathBuf,
     root: PathBuf,
@@ -38,8 +37,8 @@ pub(crate) struct Replaced {
 impl Replaced {
     /// # Errors
     /// [`Kind::BucketUnknown`].
-    pub(crate) fn new(node: &Node, name: &BucketName) -> Result<Replaced> {
-        let (conf, root) = (node.conf(name)?, node.root.path().to_owned());
+    pub fn new(buckets: &OpenBuckets, name: &BucketName) -> Result<Replaced> {
+        let (conf, root) = (buckets.catalog.conf(name)?, buckets.root.path().to_owned());
         let own_name = format!("{}-{:.ID_DIGITS$}", jiff::Timestamp::now().strftime(TIME), conf.id);
         let folder = root.join(TOP).join(name.as_str()).join(own_name);
         Ok(Replaced { bucket: name.clone(), backing: conf.originpath, root, folder })
@@ -47,14 +46,14 @@ impl Replaced {
 
     /// The folders of a bucket, each with its time in microseconds. Several buckets may have had its name, so a folder without an id
     /// belongs to the one that was created last before it.
-    pub(in crate::node) fn folders_of(node: &Node, name: &BucketName, id: &BucketId) -> Result<Vec<(PathBuf, u64)>> {
+    pub(crate) fn folders_of(buckets: &OpenBuckets, name: &BucketName, id: &BucketId) -> Result<Vec<(PathBuf, u64)>> {
         let mut creations: Vec<(BucketId, u64)> = Vec::new();
-        for namesake in node.ledger.buckets_ever_named(name.as_str())? {
-            creations.extend(node.logged(&namesake.id)?.map(|created| (namesake.id, created.time_us)));
+        for namesake in buckets.ledger.buckets_ever_named(name.as_str())? {
+            creations.extend(buckets.chain.logged(&namesake.id)?.map(|created| (namesake.id, created.time_us)));
         }
 
         let mut folders: Vec<(PathBuf, u64)> = Vec::new();
-        for parent in entries(&node.root.path().join(TOP))? {
+        for parent in entries(&buckets.root.path().join(TOP))? {
             for folder in entries(&parent)?.into_iter().filter(|folder| folder.is_dir()) {
                 let Some((time_us, digits)) = time_and_id(&folder) else { continue };
                 let is_own = if let Some(digits) = digits {
@@ -70,12 +69,12 @@ impl Replaced {
     }
 
     /// The folder, if anything was saved.
-    pub(crate) fn folder(&self) -> Option<String> {
+    pub fn folder(&self) -> Option<String> {
         self.folder.exists().then(|| self.folder.display().to_string())
     }
 
     /// The files that were saved.
-    pub(in crate::node) fn files(&self) -> Result<Vec<SavedFile>> {
+    pub(crate) fn files(&self) -> Result<Vec<SavedFile>> {
         SavedFile::all_in(&self.folder)
     }
 
@@ -85,7 +84,7 @@ impl Replaced {
     }
 
     /// Move a folder of the root here.
-    pub(crate) fn take(&self, folder: &Path) -> Result<()> {
+    pub fn take(&self, folder: &Path) -> Result<()> {
         let moved = self.create(&self.folder, |to| std::fs::rename(folder, to));
         moved.map_err(|e| Error::io(Kind::Failed, format!("cannot save {}", folder.display()), &e))
     }
@@ -94,7 +93,7 @@ impl Replaced {
     ///
     /// # Errors
     /// It cannot be read or saved. Then it must not be replaced.
-    pub(crate) fn save(&self, stored: &AnyBucket, path: &BucketPath) -> Result<()> {
+    pub fn save(&self, stored: &AnyBucket, path: &BucketPath) -> Result<()> {
         let Some(found) = stored.inspect(path)? else { return Ok(()) };
         let to = self.folder.join(OsStr::from_bytes(path.as_bytes()));
         // The end of a content may be read twice.
@@ -115,7 +114,7 @@ impl Replaced {
     }
 
     /// As [`Replaced::save`], but a folder loses the file. On the same disk that needs no space, and keeps its owner and attributes.
-    pub(crate) fn move_out(&self, stored: &AnyBucket, found: &wizefs_fs::Found) -> Result<()> {
+    pub fn move_out(&self, stored: &AnyBucket, found: &wizefs_fs::Found) -> Result<()> {
         let path = &found.path;
         let (AnyBucket::Loopback(files), FoundKind::File) = (stored, found.kind) else {
             return self.save(stored, path);
@@ -140,7 +139,7 @@ impl Replaced {
     }
 
     /// Remove what was saved of a file that could not be replaced, because each retry saves it again.
-    pub(crate) fn unsave(&self, path: &BucketPath) {
+    pub fn unsave(&self, path: &BucketPath) {
         let saved = self.folder.join(OsStr::from_bytes(path.as_bytes()));
         // A failure leaves a duplicate, or a folder with other files.
         if std::fs::remove_file(&saved).is_ok() {
@@ -155,13 +154,13 @@ impl Replaced {
     }
 
     /// Move another folder of the root into the one that [`Replaced::take`] has moved here.
-    pub(crate) fn take_as(&self, folder: &Path, name: &str) -> Result<()> {
+    pub fn take_as(&self, folder: &Path, name: &str) -> Result<()> {
         let moved = self.create(&self.folder.join(name), |to| std::fs::rename(folder, to));
         moved.map_err(|e| Error::io(Kind::Failed, format!("cannot save {}", folder.display()), &e))
     }
 
     /// The folder with all that was ever saved of this bucket.
-    pub(crate) fn parent(&self) -> &Path {
+    pub fn parent(&self) -> &Path {
         self.folder.parent().unwrap_or(&self.folder)
     }
 
@@ -206,16 +205,16 @@ fn entries(folder: &Path) -> Result<Vec<PathBuf>> {
 }
 
 /// A file or a link in one of these folders.
-pub(in crate::node) struct SavedFile {
+pub struct SavedFile {
     /// Its stored path in the bucket.
-    pub(in crate::node) path: TreePath,
-    pub(in crate::node) size: u64,
+    pub path: TreePath,
+    pub size: u64,
     place: PathBuf,
 }
 
 impl SavedFile {
     /// All in a folder. Links are not followed.
-    pub(in crate::node) fn all_in(folder: &Path) -> Result<Vec<SavedFile>> {
+    pub(crate) fn all_in(folder: &Path) -> Result<Vec<SavedFile>> {
         let (mut files, mut unvisited) = (Vec::new(), entries(folder)?);
         while let Some(place) = unvisited.pop() {
             // Its owner may be tidying up.
@@ -232,14 +231,14 @@ impl SavedFile {
     }
 
     /// `None` for a link, and for a file that cannot be read.
-    pub(in crate::node) fn blake3(&self) -> Option<[u8; 32]> {
+    pub(crate) fn blake3(&self) -> Option<[u8; 32]> {
         let file =
             File::options().read(true).custom_flags(libc::O_NOFOLLOW | libc::O_NONBLOCK).open(&self.place).ok()?;
         Some(blake3::Hasher::new().update_reader(file).ok()?.finalize().into())
     }
 
     /// Remove it, and the folders above it that are empty then, up to that of the bucket's name.
-    pub(in crate::node) fn remove(&self) -> Result<()> {
+    pub fn remove(&self) -> Result<()> {
         let failed = |e| Error::io(Kind::Failed, format!("cannot remove {}", self.place.display()), &e);
         std::fs::remove_file(&self.place).map_err(failed)?;
         let levels = Path::new(OsStr::from_bytes(self.path.as_bytes())).components().count() + 1;

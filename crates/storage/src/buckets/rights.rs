@@ -3,23 +3,25 @@
 //! At a snapshot, its manifest has them. Between two, a manifest has those of the entries that have not changed in between. If none
 //! knows an entry, no account gets a permission by guess.
 
-use super::source::{Instead, Source, Sources};
-use super::{Snapshot, Snapshots};
-use crate::api;
-use crate::error::{Error, Result};
-use crate::node::Node;
-use crate::node::copies::Copies;
-use crate::node::copies::distrust::{keep_user_xattrs, own_user};
-use crate::node::past::FOLDER_MODE;
-use crate::node::versions::manifests::if_kept;
+pub mod distrust;
+pub(crate) mod source;
+
+use super::OpenBuckets;
+use crate::ledger_paths::FOLDER_MODE;
+use crate::repositories::manifests::if_kept;
+use crate::snapshots::{Snapshot, Snapshots};
+use distrust::{keep_user_xattrs, own_user};
+use source::{Instead, Source, Sources};
 use std::ops::ControlFlow;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::manifest::{self, Manifest, Special};
 use wizefs_fs::{Attributes, Metadata};
-use wizefs_ledger::{BucketId, Entry, Past, TreePath};
+use wizefs_ledger::state::EntryVersion;
+use wizefs_ledger::{BucketId, Entry, EntryNode, Past, TreePath};
 
 /// They belong to a content, so another version does not get them.
 const CAPABILITIES: &[u8] = b"security.capability";
-
 const CLOSED: &str = "fewer permissions, because no snapshot has the owner and the ACL";
 const OWNER_GUESSED: &str = "perhaps another owner, because no snapshot has it";
 const PRESENT_KEPT: &str = "the present group and ACL, because no snapshot has those of that moment";
@@ -33,22 +35,22 @@ const XATTRS_LOST: &str = "missing extended attributes, because they are not kep
 
 /// What an entry gets.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Rights {
-    pub(crate) metadata: Metadata,
+pub struct Rights {
+    pub metadata: Metadata,
     /// Whether a manifest has this very entry.
-    pub(crate) is_listed: bool,
+    pub is_listed: bool,
     /// The number of its other names. They have the same inode in their metadata.
-    pub(crate) other_names: u32,
+    pub other_names: u32,
     /// A new folder of unknown owner gets the owner of its parent.
-    pub(crate) inherits_owner: bool,
+    pub inherits_owner: bool,
     /// Permissions of other accounts that the log has, but the snapshot does not.
-    pub(crate) revoked: u32,
+    pub revoked: u32,
     /// In which way it is not as it was.
-    pub(crate) doubt: Option<&'static str>,
+    pub doubt: Option<&'static str>,
 }
 
 /// The rights of all entries at one position in the log.
-pub(crate) struct RightsAt {
+pub struct RightsAt {
     bucket: BucketId,
     /// The snapshot with this very tree, or else the nearest earlier and the nearest later one.
     sources: Vec<Source>,
@@ -78,12 +80,12 @@ fn other_names(file: &manifest::Entry, in_others: &[(&Source, manifest::Entry)])
 }
 
 /// What an entry gets of the metadata that a stranger has signed. It keeps the owner and the ACLs that it has here.
-fn distrusted(node: &Node, mut signed: Metadata, entry: &Entry, present: Option<&Metadata>) -> Metadata {
+fn distrusted(buckets: &OpenBuckets, mut signed: Metadata, entry: &Entry, present: Option<&Metadata>) -> Metadata {
     let mut access = present.cloned().unwrap_or_else(|| {
         let (uid, gid) = own_user();
         Metadata::default().with(Attributes { mode: 0, uid, gid, mtime_ns: 0 })
     });
-    if let Some(own) = entry.leaf().filter(|_| Copies::of(node).has_stated_leaf(entry)) {
+    if let Some(own) = entry.leaf().filter(|_| buckets.has_stated_leaf(entry)) {
         (access.uid, access.gid) = (own.uid, own.gid);
     }
 
@@ -96,19 +98,19 @@ fn distrusted(node: &Node, mut signed: Metadata, entry: &Entry, present: Option<
 }
 
 /// Only the recorder knows that for the changes since the last snapshot.
-fn is_free_of_acls(node: &Node, id: &BucketId) -> Result<bool> {
-    let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
+fn is_free_of_acls(buckets: &OpenBuckets, id: &BucketId) -> Result<bool> {
+    let Some(bucket) = buckets.open_bucket(id) else { return Ok(false) };
     bucket.fs_at_once().map_or(Ok(false), |fs| fs.is_free_of_acls().map_err(Error::from))
 }
 
 /// The recorder knows of the first ACL of a bucket before a snapshot does.
-fn has_had_acls(node: &Node, id: &BucketId) -> Result<bool> {
-    let Some(bucket) = node.open_bucket(id) else { return Ok(false) };
+fn has_had_acls(buckets: &OpenBuckets, id: &BucketId) -> Result<bool> {
+    let Some(bucket) = buckets.open_bucket(id) else { return Ok(false) };
     bucket.fs_at_once().map_or(Ok(false), |fs| fs.has_had_acls().map_err(Error::from))
 }
 
 /// The permissions of the group and of other accounts that a folder with this mode makes useless for everything below it.
-pub(crate) fn blocked_by(mode: u32) -> u32 {
+pub fn blocked_by(mode: u32) -> u32 {
     let group = if mode & 0o010 == 0 { 0o070 } else { 0 };
     let others = if mode & 0o001 == 0 { 0o007 } else { 0 };
     group | others
@@ -121,7 +123,7 @@ impl Rights {
     }
 
     /// Leave permissions only to the owner.
-    pub(crate) fn close(&mut self) {
+    pub fn close(&mut self) {
         self.metadata.mode &= !0o077;
         self.doubt = Some(CLOSED);
     }
@@ -133,7 +135,7 @@ impl Rights {
     }
 
     /// Keep a `chmod` from outside wizefs that locked other accounts out. Only a repair or a restore in place undoes it.
-    pub(crate) fn without_revoked(mut self) -> Rights {
+    pub fn without_revoked(mut self) -> Rights {
         if self.metadata.mode & self.revoked != 0 {
             self.metadata.mode &= !self.revoked;
             self.doubt = Some(MODE_OF_SNAPSHOT);
@@ -141,12 +143,12 @@ impl Rights {
         self
     }
 
-    pub(crate) fn has_links(&self) -> bool {
+    pub fn has_links(&self) -> bool {
         self.other_names > 0
     }
 
     /// Whether an entry with this metadata can stay as it is.
-    pub(crate) fn are_met_by(&self, present: &Metadata) -> bool {
+    pub fn are_met_by(&self, present: &Metadata) -> bool {
         let wanted = &self.metadata;
         if self.is_listed {
             present.has_rights_of(wanted) && present.mtime_ns == wanted.mtime_ns
@@ -157,26 +159,26 @@ impl Rights {
     }
 
     /// In which way an entry that was written is not as it was.
-    pub(crate) fn problem(&self, applied: wizefs_fs::Applied) -> Option<&'static str> {
+    pub fn problem(&self, applied: wizefs_fs::Applied) -> Option<&'static str> {
         self.doubt.or(api::Inexact::problem_of(applied))
     }
 }
 
 impl RightsAt {
-    pub(crate) fn new(node: &Node, past: &Past, end: u64) -> Result<RightsAt> {
-        RightsAt::sharing(node, &Sources::default(), past, end)
+    pub fn new(buckets: &OpenBuckets, past: &Past, end: u64) -> Result<RightsAt> {
+        RightsAt::sharing(buckets, &Sources::default(), past, end)
     }
 
     /// As [`RightsAt::new`], for a caller that needs many positions.
-    pub(crate) fn sharing(node: &Node, shared: &Sources, past: &Past, end: u64) -> Result<RightsAt> {
-        let snapshots = Snapshots::in_past(node, past);
+    pub(crate) fn sharing(buckets: &OpenBuckets, shared: &Sources, past: &Past, end: u64) -> Result<RightsAt> {
+        let snapshots = Snapshots::in_past(&buckets.ledger, past);
         let position = snapshots.position(end)?;
         let is_archive = snapshots.is_archive()?;
         // The later snapshots may be newer than the caller's index.
-        let newest = past.ledger(&node.ledger).past(&past.bucket(), &mut |_| ControlFlow::Continue(()))?;
+        let newest = past.ledger(&buckets.ledger).past(&past.bucket(), &mut |_| ControlFlow::Continue(()))?;
         let past = newest.as_ref().unwrap_or(past);
 
-        let open = |first: Option<&Snapshot>, instead| shared.open(node, (past, end), first, instead);
+        let open = |first: Option<&Snapshot>, instead| shared.open(buckets, (past, end), first, instead);
         let mut sources = Vec::from_iter(open(position.snapshot(), Instead::None)?);
         let is_exact = !sources.is_empty();
         if !is_exact && !is_archive {
@@ -187,17 +189,17 @@ impl RightsAt {
             }
         }
 
-        let has_only_commands = sources.first().map_or(Ok(false), |first| first.has_only_commands(node))?;
+        let has_only_commands = sources.first().map_or(Ok(false), |first| first.has_only_commands(&buckets.ledger))?;
         let may_have_acls = match sources.last() {
             Some(last) if has_only_commands || (last.is_later() && position.witness().is_some()) => {
                 last.manifest().has_had_acls()
             }
-            _ if position.after.is_none() && !is_archive => !is_free_of_acls(node, &past.bucket())?,
+            _ if position.after.is_none() && !is_archive => !is_free_of_acls(buckets, &past.bucket())?,
             _ => !is_archive,
         };
         let is_after_snapshots = !is_exact && !is_archive && position.after.is_none();
         let uses_acls = sources.iter().any(|source| source.manifest().has_had_acls())
-            || (is_after_snapshots && has_had_acls(node, &past.bucket())?);
+            || (is_after_snapshots && has_had_acls(buckets, &past.bucket())?);
         Ok(RightsAt {
             bucket: past.bucket(),
             sources,
@@ -210,29 +212,35 @@ impl RightsAt {
     }
 
     /// The snapshot that has this very tree, if its manifest is kept.
-    pub(crate) fn exact(&self) -> Option<&Snapshot> {
+    pub fn exact(&self) -> Option<&Snapshot> {
         self.sources.first().filter(|_| self.is_exact).map(Source::snapshot)
     }
 
     /// The rights of a file after its last save, if it had extended attributes then. Later snapshots omit a file that a rescue lacked.
-    pub(crate) fn of_last_save(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<Option<Rights>> {
-        let index = node.logged(&entry.content_txid())?.and_then(|logged| logged.index);
-        let past = node.ledger.past(&self.bucket, &mut |_| ControlFlow::Continue(()))?;
+    pub fn of_last_save(&self, buckets: &OpenBuckets, path: &TreePath, entry: &Entry) -> Result<Option<Rights>> {
+        let index = buckets.chain.logged(&entry.content_txid())?.and_then(|logged| logged.index);
+        let past = buckets.ledger.past(&self.bucket, &mut |_| ControlFlow::Continue(()))?;
         let Some((index, past)) = index.zip(past).filter(|_| entry.leaf().is_some()) else { return Ok(None) };
 
-        let rights = RightsAt::new(node, &past, index + 1)?.of(node, path, entry, None)?;
+        let rights = RightsAt::new(buckets, &past, index + 1)?.of(buckets, path, entry, None)?;
         let is_known = rights.is_listed && !rights.metadata.xattrs.is_empty();
         Ok(is_known.then_some(Rights { doubt: Some(OF_LAST_SAVE), ..rights }))
     }
 
     /// What the entry at a stored path gets. `present` is the metadata of an entry of its kind that is there now.
-    pub(crate) fn of(&self, node: &Node, path: &TreePath, entry: &Entry, present: Option<&Metadata>) -> Result<Rights> {
-        Ok(match &self.find(node, path, entry)?[..] {
+    pub fn of(
+        &self,
+        buckets: &OpenBuckets,
+        path: &TreePath,
+        entry: &Entry,
+        present: Option<&Metadata>,
+    ) -> Result<Rights> {
+        Ok(match &self.find(buckets, path, entry)?[..] {
             [(_, earlier), (_, later)] if path.is_root() && !has_same_access(earlier, later) => {
-                self.guess_folder(node, path, entry, present)
+                self.guess_folder(buckets, path, entry, present)
             }
             [(source, listed), others @ ..] => {
-                let mut rights = self.listed(node, source, listed, entry, present)?;
+                let mut rights = self.listed(buckets, source, listed, entry, present)?;
                 rights.other_names = other_names(listed, others);
 
                 let unlogged = |it: &manifest::Entry| (it.xattrs, entry.leaf().map(|_| it.metadata.mtime_ns));
@@ -241,17 +249,21 @@ impl RightsAt {
                 }
                 rights
             }
-            [] if entry.is_directory() => self.guess_folder(node, path, entry, present),
-            [] => self.guess_leaf(node, path, entry, present)?,
+            [] if entry.is_directory() => self.guess_folder(buckets, path, entry, present),
+            [] => self.guess_leaf(buckets, path, entry, present)?,
         })
     }
 
     /// The entry in each manifest that has it in this state.
-    fn find(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<Vec<(&Source, manifest::Entry)>> {
+    fn find(&self, buckets: &OpenBuckets, path: &TreePath, entry: &Entry) -> Result<Vec<(&Source, manifest::Entry)>> {
         let mut all = Vec::new();
         for source in &self.sources {
             let is_at_path = self.is_exact || path.is_root();
-            let found = if is_at_path { source.look_up(node, path)? } else { source.find(node, path, entry)? };
+            let found = if is_at_path {
+                source.look_up(&buckets.repositories, path)?
+            } else {
+                source.find(buckets, path, entry)?
+            };
             all.extend(found.map(|listed| (source, listed)));
         }
         Ok(all)
@@ -259,13 +271,13 @@ impl RightsAt {
 
     fn listed(
         &self,
-        node: &Node,
+        buckets: &OpenBuckets,
         source: &Source,
         listed: &manifest::Entry,
         entry: &Entry,
         present: Option<&Metadata>,
     ) -> Result<Rights> {
-        let complete = if_kept(Manifest::metadata(listed, &|part| source.load(node, part)))?;
+        let complete = if_kept(Manifest::metadata(listed, &|part| source.load(&buckets.repositories, part)))?;
         let mut doubt = complete.is_none().then_some(XATTRS_LOST);
         let mut metadata = complete.unwrap_or_else(|| {
             // The present attributes are better than none.
@@ -280,16 +292,16 @@ impl RightsAt {
             if mode & !metadata.mode & 0o070 != 0 {
                 doubt = Some(MODE_OF_LOG);
             }
-            if mode != metadata.mode || !source.is_trusted(node) {
-                metadata.mode = Copies::of(node).mode_to_give(entry, mode);
+            if mode != metadata.mode || !source.is_trusted(&buckets.ledger) {
+                metadata.mode = buckets.mode_to_give(entry, mode);
             }
         }
 
         let mut revoked = metadata.mode & !listed.metadata.mode & 0o077;
         // What an entry has already needs no trust.
-        if !source.is_trusted(node) && !present.is_some_and(|present| present.has_rights_of(&metadata)) {
+        if !source.is_trusted(&buckets.ledger) && !present.is_some_and(|present| present.has_rights_of(&metadata)) {
             let own = present.filter(|present| present.has_acl() || (present.uid, present.gid) != own_user());
-            metadata = distrusted(node, metadata, entry, present);
+            metadata = distrusted(buckets, metadata, entry, present);
             if own.is_some_and(|own| own.has_accounts_of(&metadata) && own.mode == metadata.mode) {
                 // The other machine has never had the accounts that this one has given to the entry.
                 (doubt, revoked) = (doubt.filter(|doubt| *doubt != MODE_OF_LOG), 0);
@@ -302,14 +314,20 @@ impl RightsAt {
     }
 
     /// A version that no snapshot has. Its put has the owner and the mode, but the bits of the group may be the mask of an ACL.
-    fn guess_leaf(&self, node: &Node, path: &TreePath, entry: &Entry, present: Option<&Metadata>) -> Result<Rights> {
-        let Some(stated) = Copies::of(node).attributes_to_give(entry) else { return Ok(Rights::default()) };
+    fn guess_leaf(
+        &self,
+        buckets: &OpenBuckets,
+        path: &TreePath,
+        entry: &Entry,
+        present: Option<&Metadata>,
+    ) -> Result<Rights> {
+        let Some(stated) = buckets.attributes_to_give(entry) else { return Ok(Rights::default()) };
         let is_alike = |other: &Metadata| (other.uid, other.gid, other.mode) == (stated.uid, stated.gid, stated.mode);
 
         let mut alike: Vec<(&Source, manifest::Entry)> = Vec::new();
         for source in &self.sources {
-            let other = match source.look_up(node, path)? {
-                None => source.look_up(node, &source.follow(node, path)?)?,
+            let other = match source.look_up(&buckets.repositories, path)? {
+                None => source.look_up(&buckets.repositories, &source.follow(&buckets.ledger, path)?)?,
                 other => other,
             };
             alike.extend(other.filter(|other| is_alike(&other.metadata)).map(|other| (source, other)));
@@ -324,7 +342,7 @@ impl RightsAt {
         };
         if is_confirmed {
             let (source, other) = &alike[0];
-            let mut rights = self.listed(node, source, other, entry, present)?;
+            let mut rights = self.listed(buckets, source, other, entry, present)?;
             rights.metadata.mtime_ns = stated.mtime_ns;
             rights.metadata.xattrs.remove(CAPABILITIES);
             return Ok(Rights { is_listed: false, other_names: other_names(other, &alike), ..rights });
@@ -351,12 +369,18 @@ impl RightsAt {
     }
 
     /// A folder that no snapshot has. The log has only its mode.
-    fn guess_folder(&self, node: &Node, path: &TreePath, entry: &Entry, present: Option<&Metadata>) -> Rights {
+    fn guess_folder(
+        &self,
+        buckets: &OpenBuckets,
+        path: &TreePath,
+        entry: &Entry,
+        present: Option<&Metadata>,
+    ) -> Rights {
         let (uid, gid) = own_user();
         let new = Attributes { mode: FOLDER_MODE, uid, gid, mtime_ns: api::now_us() as i64 * 1000 };
         let mut metadata = present.cloned().unwrap_or_else(|| Metadata::default().with(new));
         if let Some(mode) = entry.mode() {
-            metadata.mode = Copies::of(node).mode_to_give(entry, mode);
+            metadata.mode = buckets.mode_to_give(entry, mode);
         }
 
         let stated = metadata.mode;
@@ -379,13 +403,22 @@ impl RightsAt {
     }
 
     /// The pipes and devices that a folder had.
-    pub(crate) fn specials_in(&self, node: &Node, path: &TreePath, folder: &Entry) -> Result<Vec<(Special, Rights)>> {
-        let Some((source, listed)) = self.find(node, path, folder)?.into_iter().next() else { return Ok(Vec::new()) };
-        if !source.is_trusted(node) {
+    pub fn specials_in(
+        &self,
+        buckets: &OpenBuckets,
+        path: &TreePath,
+        folder: &Entry,
+    ) -> Result<Vec<(Special, Rights)>> {
+        let Some((source, listed)) = self.find(buckets, path, folder)?.into_iter().next() else {
+            return Ok(Vec::new());
+        };
+        if !source.is_trusted(&buckets.ledger) {
             return Ok(Vec::new());
         }
 
-        let found = if_kept(source.manifest().specials_in(listed.metadata.inode, &|part| source.load(node, part)))?;
+        let found = if_kept(
+            source.manifest().specials_in(listed.metadata.inode, &|part| source.load(&buckets.repositories, part)),
+        )?;
         let mut specials = Vec::new();
         for entry in found.unwrap_or_default() {
             if let Some(special) = entry.special {
@@ -394,4 +427,9 @@ impl RightsAt {
         }
         Ok(specials)
     }
+}
+
+/// An entry for the top folder of a bucket.
+pub fn top_folder(id: &BucketId, mode: Option<u32>) -> Entry {
+    Entry { version: EntryVersion::V1, txid: *id, node: EntryNode::Directory { id: *id, mode } }
 }

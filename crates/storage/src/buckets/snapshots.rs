@@ -1,23 +1,24 @@
 //! Snapshots for `sync`, `status` and the list of problems.
 
-use super::{Record, Snapshot, Snapshots};
-use crate::api::{self, BucketStatus, VersionsMode};
-use crate::clock::MINUTE;
-use crate::error::Result;
-use crate::name::{BucketKind, BucketName, bucket_path};
-use crate::node::Node;
-use crate::node::buckets::conf::bucket_id;
-use crate::node::copies::Copies;
-use crate::node::versions::Versions;
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::registry::BucketConf;
+mod position;
+
+use super::OpenBuckets;
+use crate::catalog::Catalog;
+use crate::catalog::conf::bucket_id;
+use crate::repositories::Repositories;
+use crate::snapshots::{Record, Snapshot, Snapshots};
 use std::ops::ControlFlow;
+use wizefs_api::clock::MINUTE;
+use wizefs_api::error::Result;
+use wizefs_api::name::{BucketKind, BucketName, bucket_path};
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_api::{self as api, BucketStatus, VersionsMode};
+use wizefs_datadir::registry::BucketConf;
 use wizefs_ledger::{Order, TreePath};
 
 impl Snapshots<'_> {
     /// The stored paths of the files that a snapshot could not capture.
-    pub(in crate::node) fn unsure_paths(&self, snapshot: &Snapshot) -> Result<Vec<TreePath>> {
+    pub fn unsure_paths(&self, snapshot: &Snapshot) -> Result<Vec<TreePath>> {
         let mut paths: Vec<TreePath> = Vec::new();
         let Some(first) = snapshot.record.unsure.iter().min() else { return Ok(paths) };
 
@@ -30,11 +31,11 @@ impl Snapshots<'_> {
         Ok(paths)
     }
 
-    pub(crate) fn describe(&self, name: &BucketName, snapshot: &Snapshot) -> Result<api::Snapshot> {
+    pub fn describe(&self, buckets: &OpenBuckets, name: &BucketName, snapshot: &Snapshot) -> Result<api::Snapshot> {
         let mut unsure: Vec<api::WirePath> = Vec::new();
         for stored in self.unsure_paths(snapshot)? {
             let mut path = bucket_path(stored.as_bytes())?;
-            if let Some(open) = self.node.open_bucket(&self.bucket) {
+            if let Some(open) = buckets.open_bucket(&self.bucket) {
                 path = open.opened_path(&path);
             }
             unsure.push((&path).into());
@@ -50,8 +51,8 @@ impl Snapshots<'_> {
     }
 
     /// An archive has no owners, ACLs or hard links, so its snapshots have no manifest.
-    pub(in crate::node) fn is_archive(&self) -> Result<bool> {
-        let bucket = self.node.ledger.bucket(&self.bucket)?;
+    pub fn is_archive(&self) -> Result<bool> {
+        let bucket = self.own_ledger.bucket(&self.bucket)?;
         let is_folder = |kind| matches!(kind, wizefs_ledger::BucketKind::Loopback | wizefs_ledger::BucketKind::Sealed);
         Ok(bucket.is_some_and(|bucket| !is_folder(bucket.record.kind)))
     }
@@ -62,18 +63,17 @@ impl Snapshots<'_> {
     }
 
     /// Whether the manifest of the last snapshot is no longer kept.
-    pub(in crate::node) fn has_lost_manifest(&self) -> Result<bool> {
+    fn has_lost_manifest(&self, repositories: &Repositories) -> Result<bool> {
         let Some(head) = self.latest()?.and_then(|snapshot| snapshot.record.head()) else { return Ok(false) };
-        let versions = Versions::of(self.node);
-        if versions.mode(&self.bucket) == VersionsMode::Off {
+        if repositories.mode(&self.bucket) == VersionsMode::Off {
             return Ok(false);
         }
-        Ok(!versions.is_kept(&self.bucket, head.size, &head.blake3)?)
+        Ok(!repositories.is_kept(&self.bucket, head.size, &head.blake3)?)
     }
 
     /// Whether the bucket should have snapshots, and its last one is outdated or lacks its manifest.
-    pub(in crate::node) fn are_behind(&self) -> Result<bool> {
-        let mut has_changed = crate::node::past::has_pending(self.node, &self.bucket);
+    pub(crate) fn are_behind(&self, repositories: &Repositories) -> Result<bool> {
+        let mut has_changed = crate::chain::has_pending(self.own_ledger, &self.bucket);
         let mut start = 0;
         if let Some(latest) = self.latest()? {
             has_changed |= self.lacks_metadata(&latest)?;
@@ -84,47 +84,38 @@ impl Snapshots<'_> {
             has_changed = true;
             Ok(ControlFlow::Break(()))
         })?;
-        Ok(has_changed && Versions::of(self.node).mode(&self.bucket) != VersionsMode::Off)
+        Ok(has_changed && repositories.mode(&self.bucket) != VersionsMode::Off)
     }
 }
 
-fn names(node: &Node, only: Option<&BucketName>) -> Vec<BucketName> {
-    only.map_or_else(|| node.bucket_names(), |name| vec![name.clone()])
+fn names(catalog: &Catalog, only: Option<&BucketName>) -> Vec<BucketName> {
+    only.map_or_else(|| catalog.bucket_names(), |name| vec![name.clone()])
 }
 
-fn is_changed_here(node: &Node, conf: &BucketConf) -> Result<bool> {
-    Ok(conf.kind()? != BucketKind::Zip && !Copies::of(node).follows(conf)?)
-}
-
-/// Take a snapshot whose manifest reuses no earlier page, and make it final.
-pub(crate) fn replace_manifest(node: &Node, name: &BucketName) -> Result<()> {
-    if is_changed_here(node, &node.conf(name)?)? {
-        node.bucket(name)?.fs()?.request_full_snapshot();
-        node.sync(Some(name), false)?;
-    }
-    Ok(())
+pub(crate) fn is_changed_here(catalog: &Catalog, conf: &BucketConf) -> Result<bool> {
+    Ok(conf.kind()? != BucketKind::Zip && !catalog.follows(conf)?)
 }
 
 /// Let the next sync of one bucket, or of all, take a snapshot even if only commands have made changes. Returns the buckets that
 /// cannot take one, for example because they are locked.
-pub(crate) fn request(node: &Node, only: Option<&BucketName>) -> Vec<BucketName> {
+pub fn request(buckets: &OpenBuckets, only: Option<&BucketName>) -> Vec<BucketName> {
     let request = |name: &BucketName| -> Result<()> {
-        let conf = node.conf(name)?;
-        if !is_changed_here(node, &conf)? {
+        let conf = buckets.catalog.conf(name)?;
+        if !is_changed_here(&buckets.catalog, &conf)? {
             return Ok(());
         }
 
-        let snapshots = Snapshots::of(node, &bucket_id(&conf)?);
-        if snapshots.has_lost_manifest()? {
-            node.bucket(name)?.fs()?.request_full_snapshot();
-        } else if snapshots.are_behind()? {
-            node.bucket(name)?.fs()?.request_snapshot();
+        let snapshots = Snapshots::of(&buckets.ledger, &bucket_id(&conf)?);
+        if snapshots.has_lost_manifest(&buckets.repositories)? {
+            buckets.bucket(name)?.fs()?.request_full_snapshot();
+        } else if snapshots.are_behind(&buckets.repositories)? {
+            buckets.bucket(name)?.fs()?.request_snapshot();
         }
         Ok(())
     };
 
     let mut failed: Vec<BucketName> = Vec::new();
-    for name in names(node, only) {
+    for name in names(&buckets.catalog, only) {
         if let Err(error) = request(&name) {
             tracing::debug!(bucket = %name, %error, "no snapshot is requested");
             failed.push(name);
@@ -134,24 +125,24 @@ pub(crate) fn request(node: &Node, only: Option<&BucketName>) -> Vec<BucketName>
 }
 
 /// The last snapshot before a position in the log, of one bucket or of all that take them.
-pub(crate) fn latest_of(node: &Node, only: Option<&BucketName>, end: u64) -> Result<Vec<api::Snapshot>> {
+pub fn latest_of(buckets: &OpenBuckets, only: Option<&BucketName>, end: u64) -> Result<Vec<api::Snapshot>> {
     let mut found = Vec::new();
-    for name in names(node, only) {
+    for name in names(&buckets.catalog, only) {
         // The bucket has just been deleted, or is broken, which is a problem of its own.
-        let Ok(id) = node.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
-        let snapshots = Snapshots::of(node, &id);
+        let Ok(id) = buckets.catalog.conf(&name).and_then(|conf| bucket_id(&conf)) else { continue };
+        let snapshots = Snapshots::of(&buckets.ledger, &id);
         if let Some(snapshot) = snapshots.before(end)?
-            && Versions::of(node).mode(&id) != VersionsMode::Off
+            && buckets.repositories.mode(&id) != VersionsMode::Off
         {
-            found.push(snapshots.describe(&name, &snapshot)?);
+            found.push(snapshots.describe(buckets, &name, &snapshot)?);
         }
     }
     Ok(found)
 }
 
 /// The large files of a bucket whose hashes delay its later changes.
-pub(crate) fn delaying_files(node: &Node, name: &BucketName) -> Result<Vec<api::WirePath>> {
-    let open = node.open.lock().get(name).cloned();
+pub fn delaying_files(buckets: &OpenBuckets, name: &BucketName) -> Result<Vec<api::WirePath>> {
+    let open = buckets.open.lock().get(name).cloned();
     let Some(bucket) = open else { return Ok(Vec::new()) };
     let Some(fs) = bucket.fs_at_once() else { return Ok(Vec::new()) };
 
@@ -160,7 +151,7 @@ pub(crate) fn delaying_files(node: &Node, name: &BucketName) -> Result<Vec<api::
 }
 
 /// Report a bucket of this node whose snapshots are missing or incomplete.
-pub(crate) fn inspect(node: &Node, bucket: &BucketStatus) -> Result<Option<Problem>> {
+pub fn inspect(buckets: &OpenBuckets, bucket: &BucketStatus) -> Result<Option<Problem>> {
     let name = &bucket.origin;
     let has_versions = bucket.versions.as_ref().is_some_and(|versions| versions.mode != VersionsMode::Off);
     if !has_versions || bucket.home.is_some() {
@@ -168,7 +159,7 @@ pub(crate) fn inspect(node: &Node, bucket: &BucketStatus) -> Result<Option<Probl
     }
 
     let incomplete = |message: String, remedy: &str| Problem::new(Code::SNAPSHOT_INCOMPLETE, name, message, remedy);
-    let problem = if !Record::are_allowed(&node.ledger) {
+    let problem = if !Record::are_allowed(&buckets.ledger) {
         incomplete(
             format!("{name} gets no snapshots, because the chain has older rules"),
             "update wizefs on all machines",
@@ -177,7 +168,7 @@ pub(crate) fn inspect(node: &Node, bucket: &BucketStatus) -> Result<Option<Probl
         && let Some(mut flaw) = snapshot.flaw()
     {
         // Problems are saved in the root and sent to `notify`, so they must not have decrypted names.
-        if !snapshot.unsure.is_empty() && node.is_encrypted(&bucket_id(&node.conf(name)?)?)? {
+        if !snapshot.unsure.is_empty() && buckets.catalog.is_encrypted(&bucket_id(&buckets.catalog.conf(name)?)?)? {
             flaw = format!("the last snapshot of {name} could not capture encrypted files ({})", snapshot.unsure.len());
         }
         if snapshot.unsure.is_empty() {

@@ -26,7 +26,7 @@ enum Depth {
     Tree,
 }
 
-pub(super) struct Watches {
+pub(crate) struct Watches {
     /// `None` if the user has too few instances or watches.
     inotify: Option<OwnedFd>,
     folders: HashMap<i32, BucketPath>,
@@ -58,7 +58,7 @@ impl Watches {
     }
 
     /// Make the folders due that have had events.
-    pub(super) fn read_events(&mut self, round: u64) {
+    pub(crate) fn read_events(&mut self, round: u64) {
         let is_new_round = std::mem::replace(&mut self.round, round) != round;
         let Some(inotify) = self.inotify.take() else { return self.add(BucketPath::ROOT, Depth::Tree) };
 
@@ -88,7 +88,7 @@ impl Watches {
     }
 
     /// The next folder that is due below `top`. It is watched from now on, and stays due until it is finished.
-    pub(super) fn next(&mut self, top: &Path) -> Option<BucketPath> {
+    pub(crate) fn next(&mut self, top: &Path) -> Option<BucketPath> {
         let folder = self.due.first_key_value()?.0.clone();
         let path = top.join(OsStr::from_bytes(folder.as_bytes()));
         match self.inotify.as_ref().map(|inotify| inotify::add_watch(inotify, path, EVENTS)) {
@@ -102,13 +102,13 @@ impl Watches {
     }
 
     /// A folder was compared, and has these folders.
-    pub(super) fn finish(&mut self, folder: &BucketPath, below: Vec<BucketPath>) {
+    pub(crate) fn finish(&mut self, folder: &BucketPath, below: Vec<BucketPath>) {
         if self.due.remove(folder) == Some(Depth::Tree) {
             self.due.extend(below.into_iter().map(|below| (below, Depth::Tree)));
         }
     }
 
-    pub(super) fn look_again(&mut self, folders: Vec<BucketPath>) {
+    pub(crate) fn look_again(&mut self, folders: Vec<BucketPath>) {
         folders.into_iter().for_each(|folder| self.add(folder, Depth::Entries));
     }
 }

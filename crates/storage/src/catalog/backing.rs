@@ -1,24 +1,25 @@
 //! The backing of a bucket: its own directory, or an adopted directory or archive.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::mounts::mountpoint;
-use crate::passphrase::Passphrase;
-use crate::registry::BucketConf;
-use crate::root::Root;
+use super::mountpoint;
 use std::fs::{DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_datadir::passphrase::Passphrase;
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::root::Root;
 use wizefs_fs::lz::{Archive, expect_stage};
 use wizefs_fs::{FsError, ZipFs, expect_case_sensitive};
+use wizefs_stores::settings::Settings;
 use zeroize::Zeroizing;
 
 /// Longest passphrase, in bytes.
 const PASSPHRASE_MAX: usize = 64 * 1024;
 
 /// Buckets and their backings.
-pub(super) type Backings = [(BucketName, PathBuf)];
+pub type Backings = [(BucketName, PathBuf)];
 
 /// Choose the backing of a new bucket: `own`, or the adopted folder or archive, which must not overlap with `others`. The caller
 /// must not hold a lock that is needed to answer the kernel, because the adopted folder may be in a mount of this node.
@@ -27,7 +28,7 @@ pub(super) type Backings = [(BucketName, PathBuf)];
 /// [`Kind::Usage`] if an archive is needed and missing, [`Kind::Unsupported`] for an archive that cannot be written,
 /// [`Kind::FileMissing`], [`Kind::NotAFile`] and [`Kind::ConfigChange`] if it cannot be adopted, [`Kind::Archive`] and
 /// [`Kind::Passphrase`] for an archive that cannot be read.
-pub(super) fn of_new(
+pub fn of_new(
     request: &api::Create,
     kind: BucketKind,
     root: &Root,
@@ -57,7 +58,7 @@ pub(super) fn of_new(
 ///
 /// # Errors
 /// [`Kind::Root`].
-pub(in crate::node) fn make(kind: BucketKind, backing: &Path) -> Result<()> {
+pub fn make(kind: BucketKind, backing: &Path) -> Result<()> {
     let cannot = |e: &std::io::Error| Error::io(Kind::Root, format!("cannot make {}", backing.display()), e);
     match kind {
         // The top folder of the mount has the same mode.
@@ -73,7 +74,7 @@ pub(in crate::node) fn make(kind: BucketKind, backing: &Path) -> Result<()> {
 ///
 /// # Errors
 /// The configuration has an unknown kind.
-pub(in crate::node) fn is_there(conf: &BucketConf) -> Result<bool> {
+pub fn is_there(conf: &BucketConf) -> Result<bool> {
     Ok(match conf.kind()? {
         BucketKind::Loopback => conf.originpath.is_dir(),
         BucketKind::Zip | BucketKind::Lz => conf.originpath.is_file(),
@@ -84,7 +85,7 @@ pub(in crate::node) fn is_there(conf: &BucketConf) -> Result<bool> {
 ///
 /// # Errors
 /// [`Kind::Passphrase`] when it cannot be read, is empty or too long.
-pub(super) fn passphrase(path: &Path) -> Result<Passphrase> {
+pub(crate) fn passphrase(path: &Path) -> Result<Passphrase> {
     let read = std::fs::read(path);
     let bytes = read.map(Zeroizing::new);
     let bytes = bytes
@@ -103,7 +104,7 @@ pub(super) fn passphrase(path: &Path) -> Result<Passphrase> {
 }
 
 /// Open an archive with whichever form of its passphrase fits.
-pub(super) fn unlock<T>(
+pub(crate) fn unlock<T>(
     passphrase: Option<&Passphrase>,
     mut open: impl FnMut(Option<Vec<u8>>) -> Result<T, FsError>,
 ) -> Result<T, FsError> {
@@ -146,7 +147,7 @@ fn archive(from: &Path, kind: BucketKind, passfile: Option<&Path>, root: &Root, 
 }
 
 /// The real path of an existing folder or archive.
-pub(super) fn resolve(path: &Path) -> Result<PathBuf> {
+pub fn resolve(path: &Path) -> Result<PathBuf> {
     std::fs::canonicalize(path).map_err(|e| {
         Error::io(Kind::FileMissing, format!("cannot adopt {}", path.display()), &e)
             .hint("name an existing folder or archive")
@@ -154,7 +155,7 @@ pub(super) fn resolve(path: &Path) -> Result<PathBuf> {
 }
 
 /// Check a folder that a bucket is to adopt, and return its real path.
-pub(super) fn folder(from: &Path, root: &Root, others: &Backings) -> Result<PathBuf> {
+pub(crate) fn folder(from: &Path, root: &Root, others: &Backings) -> Result<PathBuf> {
     let real = resolve(from)?;
     if !real.is_dir() {
         return Err(
@@ -171,7 +172,7 @@ pub(super) fn folder(from: &Path, root: &Root, others: &Backings) -> Result<Path
 }
 
 /// Check a folder that is to be copied into an encrypted bucket, and return its real path. It may be in use, also by a bucket.
-pub(super) fn source(from: &Path, root: &Root) -> Result<PathBuf> {
+pub fn source(from: &Path, root: &Root) -> Result<PathBuf> {
     let real = resolve(from)?;
     if !real.is_dir() {
         let error = Error::new(Kind::NotAFile, format!("{} is not a folder", from.display()));
@@ -186,14 +187,14 @@ pub(super) fn source(from: &Path, root: &Root) -> Result<PathBuf> {
 }
 
 /// Check that a folder or archive is outside the root folder, and does not overlap with another bucket.
-pub(super) fn apart(real: &Path, root: &Root, others: &Backings) -> Result<()> {
+pub fn apart(real: &Path, root: &Root, others: &Backings) -> Result<()> {
     let refused = |text: String| Err(Error::new(Kind::ConfigChange, text).hint("choose one that no other bucket uses"));
     let root_path = resolve(root.path())?;
     if real.starts_with(&root_path) || root_path.starts_with(real) {
         let text = format!("{} and the root folder {} overlap", real.display(), root_path.display());
         return Err(Error::new(Kind::ConfigChange, text).hint("choose a folder beside the root folder"));
     }
-    if crate::offsite::settings::Settings::readable(root).iter().any(|it| Path::new(&it.store).starts_with(real)) {
+    if Settings::readable(root).iter().any(|it| Path::new(&it.store).starts_with(real)) {
         return refused(format!("{} contains the offsite store", real.display()));
     }
     for (name, other) in others {
@@ -205,4 +206,15 @@ pub(super) fn apart(real: &Path, root: &Root, others: &Backings) -> Result<()> {
         return refused(format!("{} is a mounted bucket", real.display()));
     }
     Ok(())
+}
+
+/// Whether a bucket can be mounted over its own folder.
+pub fn is_possible(conf: &BucketConf) -> bool {
+    conf.adopted && conf.kind().is_ok_and(|kind| kind == BucketKind::Loopback)
+}
+
+/// The folder cannot be reached, because a mount of another node hides it.
+pub(crate) fn covered(folder: &Path) -> Error {
+    let text = format!("another node has mounted a bucket over {}", folder.display());
+    Error::new(Kind::AlreadyMounted, text).hint("unmount it there first")
 }

@@ -11,33 +11,33 @@ use std::path::Path;
 const OWNER_WRITES: u32 = 0o200;
 
 #[derive(Debug)]
-pub(super) struct BareFolder(File);
+pub(crate) struct BareFolder(File);
 
 impl BareFolder {
-    pub(super) fn open(path: &Path) -> io::Result<BareFolder> {
+    pub(crate) fn open(path: &Path) -> io::Result<BareFolder> {
         File::options().read(true).custom_flags(libc::O_DIRECTORY | libc::O_NOFOLLOW).open(path).map(BareFolder)
     }
 
-    pub(super) fn inode(&self) -> io::Result<u64> {
+    pub(crate) fn inode(&self) -> io::Result<u64> {
         Ok(self.0.metadata()?.ino())
     }
 
-    pub(super) fn is_at(&self, path: &Path) -> io::Result<bool> {
+    pub(crate) fn is_at(&self, path: &Path) -> io::Result<bool> {
         let own = self.0.metadata()?;
         let found = path.metadata()?;
         Ok(own.dev() == found.dev() && own.ino() == found.ino())
     }
 
-    pub(super) fn mode(&self) -> io::Result<u32> {
+    pub(crate) fn mode(&self) -> io::Result<u32> {
         Ok(self.0.metadata()?.mode() & 0o7777)
     }
 
-    pub(super) fn set_mode(&self, mode: u32) -> io::Result<()> {
+    pub(crate) fn set_mode(&self, mode: u32) -> io::Result<()> {
         if self.mode()? == mode { Ok(()) } else { self.0.set_permissions(Permissions::from_mode(mode)) }
     }
 
     /// The sorted names in it.
-    pub(super) fn entries(&self) -> io::Result<Vec<OsString>> {
+    pub(crate) fn entries(&self) -> io::Result<Vec<OsString>> {
         let mut names = Vec::new();
         for entry in Dir::read_from(&self.0)? {
             let name = OsStr::from_bytes(entry?.file_name().to_bytes()).to_owned();
@@ -50,7 +50,7 @@ impl BareFolder {
     }
 
     /// Move all entries into a new, private folder. A rename also keeps what a program still writes into an open file.
-    pub(super) fn move_entries(&self, to: &Path) -> io::Result<()> {
+    pub(crate) fn move_entries(&self, to: &Path) -> io::Result<()> {
         DirBuilder::new().mode(0o700).create(to)?;
         let to = BareFolder::open(to)?;
         for name in self.entries()? {
@@ -68,7 +68,7 @@ impl BareFolder {
     }
 
     /// Run `work` while this process may write to the folder, as fusermount3 demands.
-    pub(super) fn while_writable<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn while_writable<T>(&self, work: impl FnOnce() -> T) -> T {
         let mode = match self.mode() {
             Ok(mode) if !rustix::process::geteuid().is_root() && self.set_mode(mode | OWNER_WRITES).is_ok() => mode,
             // If a permission is missing, the work reports it.
@@ -83,7 +83,7 @@ impl BareFolder {
     }
 
     /// Run short `work` while even root cannot write to the folder, if this process and the file system can arrange that.
-    pub(super) fn while_immutable<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn while_immutable<T>(&self, work: impl FnOnce() -> T) -> T {
         let flags = match ioctl_getflags(&self.0) {
             Ok(flags) if ioctl_setflags(&self.0, flags | IFlags::IMMUTABLE).is_ok() => flags,
             _ => return work(),

@@ -3,71 +3,26 @@
 //! A damaged file must not affect other buckets or prevent the node from starting. It is never overwritten. When somebody moves
 //! it away, wizefs writes a new one.
 
-use crate::api::{self, BucketRole};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::cluster::Cluster;
-use crate::node::copies::Copies;
-use crate::registry::BucketConf;
+use super::Catalog;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, BucketRole};
+use wizefs_datadir::registry::BucketConf;
 use wizefs_ledger::BucketId;
 
 /// Whether wizefs would give this name to a bucket of mail.
-pub(in crate::node) fn has_mail_name(name: &BucketName) -> bool {
+pub(crate) fn has_mail_name(name: &BucketName) -> bool {
     matches!(name.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), "messages" | "boxes")
 }
 
-impl Node {
-    /// All buckets with their state.
-    ///
-    /// # Errors
-    /// The ledger cannot be read.
-    pub(crate) fn buckets(&self) -> Result<Vec<api::BucketStatus>> {
-        let all = self.bucket_names().into_iter().map(|name| self.bucket_status(&name));
-        all.filter(|found| !matches!(found, Err(error) if error.kind == Kind::BucketUnknown)).collect()
-    }
-
-    /// One bucket with its state.
-    ///
-    /// # Errors
-    /// [`Kind::BucketUnknown`]; as [`Node::buckets`].
-    pub(crate) fn bucket_status(&self, name: &BucketName) -> Result<api::BucketStatus> {
-        let (conf, problem) = self.conf_or_known(name)?;
-        let (state, mountpoint) = self.visible_mount_state(name);
-        let counts = match bucket_id(&conf) {
-            Ok(id) => match self.ledger.bucket(&id)? {
-                Some(bucket) => self.own_files(&bucket)?,
-                None => wizefs_ledger::Counts::default(),
-            },
-            Err(_) => wizefs_ledger::Counts::default(),
-        };
-        let api::Findings { checked, checking, .. } = self.findings(name);
-        Ok(api::BucketStatus {
-            origin: name.clone(),
-            kind: conf.kind()?,
-            state,
-            mountpoint,
-            files: counts.files,
-            bytes: counts.bytes,
-            home: if problem.is_none() { Copies::of(self).home_of(&conf)? } else { None },
-            locked: self.is_locked(&conf)?,
-            problem: problem.map(|error| error.message),
-            importing: self.importing(&conf),
-            checking,
-            checked,
-            versions: None,
-            snapshot: None,
-            hashing: Vec::new(),
-        })
-    }
-
+impl Catalog {
     /// The description of a bucket. If its `wizefs.conf` is missing, it is written again.
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::ConfigOpen`] or [`Kind::ConfigParse`] for a damaged `wizefs.conf`.
-    pub(crate) fn conf(&self, name: &BucketName) -> Result<BucketConf> {
+    pub fn conf(&self, name: &BucketName) -> Result<BucketConf> {
         match self.conf_or_known(name)? {
             (conf, None) => Ok(conf),
             (conf, Some(_)) if self.registry.lock().lacks_conf(name) && bucket_id(&conf).is_ok() => {
@@ -83,7 +38,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`]; the ledger cannot be read.
-    pub(in crate::node) fn conf_or_known(&self, name: &BucketName) -> Result<(BucketConf, Option<Error>)> {
+    pub fn conf_or_known(&self, name: &BucketName) -> Result<(BucketConf, Option<Error>)> {
         // A separate statement, so that the lock of the registry is released before the ledger is asked.
         let written = self.registry.lock().bucket(name).and_then(|conf| conf.kind().map(|_known| conf));
         let error = match written {
@@ -104,29 +59,25 @@ impl Node {
     }
 
     /// All buckets with their backings.
-    pub(crate) fn backings(&self) -> Vec<(BucketName, PathBuf)> {
+    pub fn backings(&self) -> Vec<(BucketName, PathBuf)> {
         let registry = self.registry.lock();
         registry.names().filter_map(|name| Some((name.clone(), registry.backing(name)?))).collect()
     }
 
     /// The backing of the bucket with this id.
-    pub(in crate::node) fn backing_of(&self, id: &BucketId) -> Result<Option<PathBuf>> {
+    pub(crate) fn backing_of(&self, id: &BucketId) -> Result<Option<PathBuf>> {
         let Some(bucket) = self.ledger.bucket(id)? else { return Ok(None) };
         let name = BucketName::new(bucket.record.name.as_str())?;
         Ok(self.registry.lock().backing(&name))
     }
 
     /// Look at the descriptions of all buckets. `look` must not call the node, because the registry is locked.
-    pub(crate) fn with_confs<T>(&self, look: impl FnOnce(&BTreeMap<BucketName, BucketConf>) -> T) -> T {
+    pub fn with_confs<T>(&self, look: impl FnOnce(&BTreeMap<BucketName, BucketConf>) -> T) -> T {
         look(self.registry.lock().confs())
     }
 
     /// Change the description of a bucket. Nothing is stored if `change` fails.
-    pub(crate) fn update_conf<T>(
-        &self,
-        name: &BucketName,
-        change: impl FnOnce(&mut BucketConf) -> Result<T>,
-    ) -> Result<T> {
+    pub fn update_conf<T>(&self, name: &BucketName, change: impl FnOnce(&mut BucketConf) -> Result<T>) -> Result<T> {
         let _one_at_a_time = self.lifecycle.lock();
         let mut conf = self.conf(name)?;
         let changed = change(&mut conf)?;
@@ -135,33 +86,32 @@ impl Node {
     }
 
     /// Whether a bucket has the messages or boxes of an owner. A copy is known only by its name, and so is one that is about to get its role.
-    pub(crate) fn is_mail(&self, name: &BucketName) -> bool {
+    pub fn is_mail(&self, name: &BucketName) -> bool {
         let awaits_role = || self.bucket_for(BucketRole::Messages).is_none() && self.root.sealing_key().exists();
-        let is_copy = || !matches!(Cluster::of(self).home_elsewhere(name), Ok(None));
+        let is_copy = || !matches!(self.home_elsewhere(name), Ok(None));
         self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some()))
             || has_mail_name(name) && (is_copy() || awaits_role())
     }
 
-    /// As [`Node::is_mail`], for a bucket of the ledger. A deleted one is known only by its name, too.
+    /// As [`Catalog::is_mail`], for a bucket of the ledger. A deleted one is known only by its name, too.
     pub(crate) fn was_mail(&self, bucket: &wizefs_ledger::Bucket) -> bool {
         let Ok(name) = BucketName::new(bucket.record.name.as_str()) else { return false };
         if bucket.record.closed { has_mail_name(&name) } else { self.is_mail(&name) }
     }
 
     /// Whether commands replace and remove the files of a bucket as a part of their work: it has mail, or a site.
-    pub(crate) fn is_filled_by_wizefs(&self, name: &BucketName) -> bool {
+    pub fn is_filled_by_wizefs(&self, name: &BucketName) -> bool {
         self.with_confs(|all| all.get(name).is_some_and(|conf| conf.role.is_some() || conf.site.is_some()))
     }
 
     /// The bucket with this role, if there is one.
-    pub(crate) fn bucket_for(&self, role: BucketRole) -> Option<BucketName> {
+    pub fn bucket_for(&self, role: BucketRole) -> Option<BucketName> {
         self.with_confs(|confs| confs.iter().rfind(|(_, conf)| conf.role == Some(role)).map(|(name, _)| name.clone()))
     }
 
     /// Add to the error about a bucket that is not here where it is, if another machine has it.
     fn naming_home(&self, name: &BucketName, error: Error) -> Error {
-        let cluster = Cluster::of(self);
-        match cluster.has_others().then(|| cluster.home_elsewhere(name)) {
+        match self.members.has_others().then(|| self.home_elsewhere(name)) {
             Some(Ok(Some((_, home)))) => {
                 let error =
                     Error::new(error.kind, format!("{name} is a bucket of {home}, and this machine has no copy"));
@@ -179,7 +129,7 @@ impl Node {
     }
 
     /// Refuse to let another machine read or change the messages of this one, or the members of an archive with a passphrase.
-    pub(crate) fn refuse_private(&self, name: &BucketName) -> Result<()> {
+    pub fn refuse_private(&self, name: &BucketName) -> Result<()> {
         if self.with_confs(|confs| confs.get(name).is_some_and(|conf| conf.passfile.is_some())) {
             return Err(archive_stays_home(name));
         }
@@ -191,7 +141,7 @@ impl Node {
     }
 
     /// Refuse copies of the messages or of such an archive on other machines, unless they are encrypted.
-    pub(in crate::node) fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
+    pub fn refuse_readable_copy(&self, name: &BucketName) -> Result<()> {
         let known = self.ledger.bucket_named(name.as_str())?;
         match known {
             Some(known) if self.is_encrypted(&known.id)? => Ok(()),
@@ -201,7 +151,7 @@ impl Node {
 }
 
 /// A copy of an archive is a folder, which would not have the passphrase.
-pub(super) fn archive_stays_home(name: &BucketName) -> Error {
+pub fn archive_stays_home(name: &BucketName) -> Error {
     let text = format!("{name} is an archive with a passphrase, so only its home has its files");
     Error::new(Kind::Refused, text).hint(format!(
         "a backup stores the archive as it is. If copies are expected, run on its home: wizefs bucket copies {name} 1"
@@ -212,7 +162,7 @@ pub(super) fn archive_stays_home(name: &BucketName) -> Error {
 ///
 /// # Errors
 /// [`Kind::ConfigParse`].
-pub(crate) fn bucket_id(conf: &BucketConf) -> Result<BucketId> {
+pub fn bucket_id(conf: &BucketConf) -> Result<BucketId> {
     let bytes = api::unhex(&conf.id).ok_or_else(|| {
         Error::new(Kind::ConfigParse, format!("wizefs.conf of {} has no valid bucket id", conf.origin))
     })?;

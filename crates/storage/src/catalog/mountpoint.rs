@@ -1,18 +1,18 @@
 //! Where a bucket may be mounted, and what the kernel has mounted there.
 
-use super::bare::BareFolder;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
-use crate::root::Root;
+use super::bare_folder::BareFolder;
 use std::fs::DirBuilder;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
+use wizefs_datadir::root::Root;
 use wizefs_fs::{FsError, MountEntry, mount_holding, mount_table};
 
 /// What is mounted at `path` itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::node) enum MountedThere {
+pub(crate) enum MountedThere {
     /// Nothing.
     Nothing,
     /// A mount of ours, alive or dead.
@@ -22,18 +22,17 @@ pub(in crate::node) enum MountedThere {
 }
 
 /// How to allow ordinary users to mount for other users.
-pub(crate) const ALLOW_OTHERS: &str = "if you need it: echo user_allow_other | sudo tee -a /etc/fuse.conf";
-
+pub const ALLOW_OTHERS: &str = "if you need it: echo user_allow_other | sudo tee -a /etc/fuse.conf";
 const APPARMOR: &str = "AppArmor or SELinux refuses it, and dmesg shows the rule. Choose a mountpoint in your home folder or in /mnt, \
     or start a container with --security-opt apparmor=unconfined";
 
-pub(super) fn expect_others_allowed(name: &BucketName) -> Result<()> {
+pub(crate) fn expect_others_allowed(name: &BucketName) -> Result<()> {
     let text = || format!("{name} cannot be mounted for other users: /etc/fuse.conf forbids it");
     if may_allow_other() { Ok(()) } else { Err(Error::new(Kind::Fuse, text()).hint(ALLOW_OTHERS)) }
 }
 
 /// The error of a mount that the kernel or fusermount3 has refused. Only a security module answers `EACCES` if the device is usable.
-pub(super) fn refusal(what: String, cause: &FsError) -> Error {
+pub(crate) fn refusal(what: String, cause: &FsError) -> Error {
     let error = Error::new(Kind::Fuse, format!("{what}: {cause}"));
     let has_device = || std::fs::File::options().read(true).write(true).open("/dev/fuse").is_ok();
     if error.message.contains("inside another FUSE mount") {
@@ -43,7 +42,7 @@ pub(super) fn refusal(what: String, cause: &FsError) -> Error {
 }
 
 /// Whether this user may give other users access to a mount.
-pub(crate) fn may_allow_other() -> bool {
+pub fn may_allow_other() -> bool {
     rustix::process::geteuid().is_root()
         || std::fs::read_to_string("/etc/fuse.conf").is_ok_and(|text| lets_others_in(&text))
 }
@@ -53,7 +52,7 @@ fn lets_others_in(conf: &str) -> bool {
 }
 
 /// Ask the kernel what is mounted at `path` itself.
-pub(in crate::node) fn mounted_at(path: &Path) -> Result<MountedThere> {
+pub(crate) fn mounted_at(path: &Path) -> Result<MountedThere> {
     Ok(match mount_holding(&table()?, path).filter(|entry| entry.mountpoint == path) {
         None => MountedThere::Nothing,
         Some(entry) if entry.bucket.is_some() => MountedThere::Wizefs,
@@ -62,12 +61,12 @@ pub(in crate::node) fn mounted_at(path: &Path) -> Result<MountedThere> {
 }
 
 /// The mountpoint of the file system that has `path`.
-pub(in crate::node) fn of_disk(path: &Path) -> Result<PathBuf> {
+pub(crate) fn of_disk(path: &Path) -> Result<PathBuf> {
     Ok(mount_holding(&table()?, path).map_or_else(|| "/".into(), |entry| entry.mountpoint.clone()))
 }
 
 /// The mount of the file system that has `path`, if the table can be read.
-pub(super) fn entry_of_disk(path: &Path) -> Option<MountEntry> {
+pub(crate) fn entry_of_disk(path: &Path) -> Option<MountEntry> {
     mount_holding(&table().ok()?, path).cloned()
 }
 
@@ -75,12 +74,12 @@ pub(super) fn entry_of_disk(path: &Path) -> Option<MountEntry> {
 ///
 /// # Errors
 /// The table of mounts cannot be read.
-pub(crate) fn our_mounts() -> Result<Vec<PathBuf>> {
+pub fn our_mounts() -> Result<Vec<PathBuf>> {
     Ok(table()?.into_iter().filter(|entry| entry.bucket.is_some()).map(|entry| entry.mountpoint).collect())
 }
 
 /// Where a mount of `bucket` may be that was made at `noted`, if a folder above it was renamed since.
-pub(super) fn moved_from(bucket: &BucketName, noted: &Path) -> Result<Vec<PathBuf>> {
+pub(crate) fn moved_from(bucket: &BucketName, noted: &Path) -> Result<Vec<PathBuf>> {
     let mut found = table()?;
     if found.iter().any(|entry| entry.mountpoint == noted) || noted.exists() {
         return Ok(Vec::new());
@@ -95,16 +94,16 @@ fn table() -> Result<Vec<MountEntry>> {
 
 /// A mountpoint that may be used.
 #[derive(Debug)]
-pub(super) struct Place {
+pub(crate) struct Place {
     /// Absolute and without symbolic links.
-    pub(super) path: PathBuf,
+    pub(crate) path: PathBuf,
     /// wizefs has created the folder.
-    pub(super) ours: bool,
+    pub(crate) ours: bool,
 }
 
 /// The path without symbolic links, as in the kernel's table of mounts. If it cannot be resolved, it is returned as it is. This
 /// sends no request to a file system that is mounted at the path.
-pub(in crate::node) fn real(path: &Path) -> PathBuf {
+pub(crate) fn real(path: &Path) -> PathBuf {
     std::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned())
 }
 
@@ -112,12 +111,12 @@ pub(in crate::node) fn real(path: &Path) -> PathBuf {
 ///
 /// # Errors
 /// [`Kind::Mountpoint`] or [`Kind::AlreadyMounted`] say why it cannot be used.
-pub(super) fn prepare(root: &Root, bucket: &BucketName, backing: &Path, wanted: Option<&Path>) -> Result<Place> {
+pub(crate) fn prepare(root: &Root, bucket: &BucketName, backing: &Path, wanted: Option<&Path>) -> Result<Place> {
     prepare_with_default(root, bucket, backing, wanted, &root.mnt().join(bucket.as_str()))
 }
 
 /// As [`prepare`], with another default mountpoint.
-pub(super) fn prepare_with_default(
+pub(crate) fn prepare_with_default(
     root: &Root,
     bucket: &BucketName,
     backing: &Path,
@@ -167,7 +166,7 @@ impl Place {
     ///
     /// # Errors
     /// [`Kind::MountpointNotEmpty`], unless it `may_have_files`.
-    pub(super) fn open(&self, may_have_files: bool) -> Result<BareFolder> {
+    pub(crate) fn open(&self, may_have_files: bool) -> Result<BareFolder> {
         let path = self.path.display();
         let cannot =
             |e: std::io::Error| Error::io(Kind::Mountpoint, format!("cannot look into the mountpoint {path}"), &e);
@@ -197,9 +196,21 @@ fn forbidden(real: &Path, root: &Root, backing: &Path) -> Option<&'static str> {
 }
 
 /// Whether the path is a default mountpoint, which wizefs creates and removes.
-pub(super) fn is_default(root: &Root, path: &Path) -> bool {
+pub(crate) fn is_default(root: &Root, path: &Path) -> bool {
     let mnt = std::fs::canonicalize(root.mnt()).unwrap_or_else(|_| root.mnt());
     path.parent().is_some_and(|parent| parent == mnt && !path.as_os_str().as_bytes().ends_with(b"/"))
+}
+
+/// How many threads answer the kernel for each mount: one more than there are processors, because one may wait for a disk.
+pub(crate) fn threads() -> usize {
+    std::thread::available_parallelism().map_or(2, usize::from) + 1
+}
+
+/// Remove a mountpoint that wizefs created. It stays if it is not empty.
+pub(crate) fn remove_folder(path: &Path, ours: bool) {
+    if ours && let Err(e) = std::fs::remove_dir(path) {
+        tracing::debug!(error = %e, mountpoint = %path.display(), "the mountpoint stays");
+    }
 }
 
 #[cfg(test)]

@@ -2,18 +2,13 @@
 //!
 //! The salt ends with the id of that record, so naming the actors adds no byte to a change.
 
-mod accounts;
-mod users;
-
-pub(crate) use accounts::Account;
-pub(crate) use users::Users;
-
-use crate::api::{self, WHO_KEY, WhoRecord};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use wizefs_api::{self as api, WHO_KEY, WhoRecord};
+use wizefs_datadir::accounts;
 use wizefs_fs::{Actor, Actors};
 use wizefs_ledger::{Draft, Ledger, LedgerError, Logged, Pair, PublicKey, Row, Statement, Transaction, TxId};
 
@@ -24,10 +19,10 @@ const COUNT_ROW: &[u8] = b"who#";
 /// After this many records for a user, new programs are left out, because anybody can choose their names.
 const MAX_RECORDS: u64 = 1000;
 
-type Result<T> = std::result::Result<T, LedgerError>;
+pub type Result<T> = std::result::Result<T, LedgerError>;
 
 /// Makes the transactions of a node, and names their actors.
-pub(crate) struct Attribution {
+pub struct Attribution {
     ledger: Arc<Ledger>,
     is_on: AtomicBool,
     /// Held from looking for a record until it is stated, so that the same actors get one.
@@ -58,7 +53,7 @@ pub(crate) fn restoring_after(mark: u64) -> Actors {
 }
 
 /// The client of this thread, in a repair.
-pub(crate) fn repairing() -> Actors {
+pub fn repairing() -> Actors {
     client(&api::Actor { repair: true, ..client_or_command() })
 }
 
@@ -87,7 +82,7 @@ fn describe_marked(actors: &Actors, describe: fn(&Actors) -> Vec<api::Actor>) ->
 }
 
 /// The actors with the names of their accounts. Looking for a name may take a second.
-pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
+pub fn describe(actors: &Actors) -> Vec<api::Actor> {
     let describe = |actor: &Actor| {
         let mut found = match actor {
             Actor::Process { uid, login, program } => {
@@ -107,7 +102,7 @@ pub(crate) fn describe(actors: &Actors) -> Vec<api::Actor> {
 }
 
 /// As [`describe`], for one client.
-pub(crate) fn describe_client(actor: &api::Actor) -> api::Actor {
+pub fn describe_client(actor: &api::Actor) -> api::Actor {
     describe(&client(actor)).pop().unwrap_or_default()
 }
 
@@ -120,15 +115,15 @@ fn without_programs(by: &[api::Actor]) -> Vec<api::Actor> {
 }
 
 impl Attribution {
-    pub(crate) fn new(ledger: Arc<Ledger>, is_on: bool) -> Attribution {
+    pub fn new(ledger: Arc<Ledger>, is_on: bool) -> Attribution {
         Attribution { ledger, is_on: is_on.into(), stating: Mutex::default() }
     }
 
-    pub(crate) fn is_on(&self) -> bool {
+    pub fn is_on(&self) -> bool {
         self.is_on.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn switch(&self, is_on: bool) {
+    pub fn switch(&self, is_on: bool) {
         self.is_on.store(is_on, Ordering::Relaxed);
     }
 
@@ -195,7 +190,7 @@ impl Attribution {
         };
         // A pending record may have been dropped since.
         if let Some(id) = number(&id_row)?
-            && (batch.rows.contains_key(&id_row) || self.record(id)?.is_some())
+            && (batch.rows.contains_key(&id_row) || record(&self.ledger, id)?.is_some())
         {
             return Ok(id);
         }
@@ -224,19 +219,13 @@ impl Attribution {
         let start = nodes.and_then(|nodes| Some(nodes.of(self.ledger.own().public())?.number.to_le_bytes()[0]));
         let mut record = WhoRecord { blind: String::new(), by };
         loop {
-            record.blind = crate::random::text().map_err(|error| LedgerError::Store(error.into()))?;
+            record.blind = wizefs_api::random::text().map_err(|error| LedgerError::Store(error.into()))?;
             let value = serde_json::to_vec(&record).map_err(|error| LedgerError::Refused(error.to_string()))?;
             let id = WhoRecord::id(&value);
             if start.is_none_or(|start| id[0] == start) {
                 return Ok((id, value));
             }
         }
-    }
-
-    /// The transaction of the record with this id, unless that is erased.
-    fn record(&self, id: [u8; 8]) -> Result<Option<TxId>> {
-        let stored = self.ledger.pending_value(&[WHO_KEY, &id].concat())?;
-        Ok(stored.filter(|stored| !stored.value.is_empty()).map(|stored| stored.txid))
     }
 
     /// Remove what leads from names to a record that is about to be erased. Those actors get another record from now on.
@@ -251,32 +240,38 @@ impl Attribution {
     }
 }
 
+/// The transaction of the record with this id, unless that is erased.
+fn record(ledger: &Ledger, id: [u8; 8]) -> Result<Option<TxId>> {
+    let stored = ledger.pending_value(&[WHO_KEY, &id].concat())?;
+    Ok(stored.filter(|stored| !stored.value.is_empty()).map(|stored| stored.txid))
+}
+
 /// A record of actors in the log.
 #[derive(Debug)]
-pub(crate) struct Record {
+pub struct Record {
     /// None while it is pending.
-    pub(crate) index: Option<u64>,
-    pub(crate) by: Vec<api::Actor>,
+    pub index: Option<u64>,
+    pub by: Vec<api::Actor>,
 }
 
 /// Finds the records that transactions name. Each is read once.
 #[derive(Default)]
-pub(crate) struct Records(HashMap<(PublicKey, [u8; 8]), Record>);
+pub struct Records(HashMap<(PublicKey, [u8; 8]), Record>);
 
 impl Records {
     /// The record that a transaction names, if the same key has stated it before.
-    pub(crate) fn of(&mut self, attribution: &Attribution, logged: &Logged) -> Result<Option<&Record>> {
+    pub fn of(&mut self, ledger: &Ledger, logged: &Logged) -> Result<Option<&Record>> {
         let named = |transaction: &Transaction| transaction.author().copied().zip(transaction.mark());
         let Some((author, id)) = logged.transaction.as_ref().and_then(named) else { return Ok(None) };
         if self.0.get(&(author, id)).is_none_or(|record| record.index.is_none())
-            && let Some(txid) = attribution.record(id)?
-            && let Some(Logged { index, transaction: Some(stated), .. }) = attribution.ledger.transaction(&txid)?
+            && let Some(txid) = record(ledger, id)?
+            && let Some(Logged { index, transaction: Some(stated), .. }) = ledger.transaction(&txid)?
             && let Some((_, by)) = stated.pair().and_then(WhoRecord::parse).filter(|_| stated.author() == Some(&author))
         {
             self.0.insert((author, id), Record { index, by });
         }
         // A pending transaction has an index in a preview.
-        let final_index = logged.index.filter(|index| *index < attribution.ledger.size());
+        let final_index = logged.index.filter(|index| *index < ledger.size());
         let is_earlier = |record: &&Record| final_index.is_none_or(|index| record.index.is_some_and(|own| own < index));
         Ok(self.0.get(&(author, id)).filter(is_earlier))
     }

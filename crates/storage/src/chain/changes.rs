@@ -1,7 +1,7 @@
 //! Counts the changes at the end of the log, which a witness or a main chain has not confirmed yet.
 
-use crate::api::TIME_KEY;
-use crate::error::Result;
+use wizefs_api::TIME_KEY;
+use wizefs_api::error::Result;
 use wizefs_ledger::{Body, Envelope, Ledger, Logged};
 
 /// The most entries that are read to count the changes among them.
@@ -9,10 +9,10 @@ const MAX_READ: u64 = 1000;
 
 /// Some changes in the log.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Changes {
-    pub(crate) count: u64,
+pub struct Changes {
+    pub count: u64,
     /// The time of the first one.
-    pub(crate) since_us: u64,
+    pub since_us: u64,
 }
 
 /// Rewards, skips and statements of witnesses are no changes, or a node would never stop asking.
@@ -26,7 +26,7 @@ fn is_change(logged: &Logged) -> bool {
 }
 
 /// The changes after a log of this size. Far behind it, every entry but the rewards counts.
-pub(crate) fn changes_since(ledger: &Ledger, size: u64) -> Result<Changes> {
+pub fn changes_since(ledger: &Ledger, size: u64) -> Result<Changes> {
     let tip = ledger.tip().header;
     let read_until = tip.log_size.min(size.saturating_add(MAX_READ));
     let mut changes = Changes::default();
@@ -43,7 +43,7 @@ pub(crate) fn changes_since(ledger: &Ledger, size: u64) -> Result<Changes> {
 }
 
 /// The time of the first change after a log of this size. It reads no further.
-pub(crate) fn first_change_since(ledger: &Ledger, size: u64) -> Result<Option<u64>> {
+pub fn first_change_since(ledger: &Ledger, size: u64) -> Result<Option<u64>> {
     for index in size..ledger.size() {
         if let Some(logged) = ledger.transaction_at(index)?.filter(is_change) {
             return Ok(Some(logged.time_us));

@@ -3,12 +3,7 @@
 //! Blocks are in the ledger forever, but a node remembers only the latest mounts. A watcher that was disconnected says where it
 //! stopped, and gets everything since then that is still known.
 
-use super::history::Names;
-use crate::api::{self, Event};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
+use super::Chain;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::fmt;
@@ -16,12 +11,15 @@ use std::path::Path;
 use std::str::FromStr;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, Event};
 
 /// How many mounts and unmounts are remembered.
 const KEPT: usize = 1024;
 
 /// The events that this node remembers, and the signal for every event.
-pub(in crate::node) struct Events {
+pub struct Events {
     /// Distinguishes the memory of this process from that of others.
     session: u64,
     kept: Mutex<Kept>,
@@ -38,17 +36,17 @@ struct Kept {
 
 /// The position of a watcher: the next block, how much of it was sent, and the next of this node's own events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Cursor {
-    height: u64,
+pub struct Cursor {
+    pub(crate) height: u64,
     /// How much of the block at `height` was sent. 0: nothing; 1: the block itself; then one more for each of its transactions.
-    sent: u64,
+    pub(crate) sent: u64,
     session: u64,
     own: u64,
 }
 
 impl Cursor {
     /// Move a position that is ahead of the ledger back to the next block. The ledger may have been restored from a copy since.
-    fn not_after(&mut self, tip: u64) {
+    pub(crate) fn not_after(&mut self, tip: u64) {
         if (self.height, self.sent) > (tip + 1, 0) {
             (self.height, self.sent) = (tip + 1, 0);
         }
@@ -76,7 +74,7 @@ impl FromStr for Cursor {
 }
 
 impl Events {
-    pub(in crate::node) fn new() -> Events {
+    pub(super) fn new() -> Events {
         let session = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
         Events { session, kept: Mutex::default(), bell: watch::Sender::new(0) }
     }
@@ -97,12 +95,12 @@ impl Events {
         self.ring();
     }
 
-    pub(in crate::node) fn mounted(&self, height: u64, bucket: &BucketName, mountpoint: &Path, read_only: bool) {
+    pub(crate) fn mounted(&self, height: u64, bucket: &BucketName, mountpoint: &Path, read_only: bool) {
         let (bucket, mountpoint) = (bucket.clone(), mountpoint.to_owned());
         self.announce(height, Event::Mount(api::MountEvent { v: api::V, time: now(), bucket, mountpoint, read_only }));
     }
 
-    pub(in crate::node) fn unmounted(&self, height: u64, bucket: &BucketName, mountpoint: &Path, detached: bool) {
+    pub(crate) fn unmounted(&self, height: u64, bucket: &BucketName, mountpoint: &Path, detached: bool) {
         let (bucket, mountpoint) = (bucket.clone(), mountpoint.to_owned());
         self.announce(
             height,
@@ -111,13 +109,13 @@ impl Events {
     }
 
     /// A check has begun, or found something.
-    pub(in crate::node) fn verified(&self, height: u64, bucket: &BucketName, checked: bool) {
+    pub(crate) fn verified(&self, height: u64, bucket: &BucketName, checked: bool) {
         let bucket = bucket.clone();
         self.announce(height, Event::Verify(api::VerifyEvent { v: api::V, time: now(), bucket, checked }));
     }
 
     /// An import has begun or ended.
-    pub(in crate::node) fn imported(&self, height: u64, bucket: &BucketName, ended: bool) {
+    pub fn imported(&self, height: u64, bucket: &BucketName, ended: bool) {
         let bucket = bucket.clone();
         self.announce(height, Event::Import(api::ImportEvent { v: api::V, time: now(), bucket, ended }));
     }
@@ -130,7 +128,7 @@ impl Events {
 
     /// This node's own events from the cursor on, up to the first one that follows a block that was not sent yet. Skips forgotten
     /// events, and those of another process.
-    fn own_after(&self, cursor: &mut Cursor) -> Vec<(Cursor, Event)> {
+    pub(crate) fn own_after(&self, cursor: &mut Cursor) -> Vec<(Cursor, Event)> {
         let kept = self.kept.lock();
         let oldest = kept.next - kept.events.len() as u64;
         if cursor.session != self.session || cursor.own > kept.next {
@@ -151,59 +149,25 @@ fn now() -> String {
     jiff::Timestamp::now().to_string()
 }
 
-impl Node {
+impl Chain {
     /// The position of a watcher that wants only future events.
-    pub(crate) fn watch_from_now(&self) -> Cursor {
+    pub fn watch_from_now(&self) -> Cursor {
         let own = self.events.kept.lock().next;
         Cursor { height: self.height() + 1, sent: 0, session: self.events.session, own }
     }
 
     /// Height of the newest block.
-    pub(in crate::node) fn height(&self) -> u64 {
+    pub fn height(&self) -> u64 {
         self.ledger.tip().header.height
     }
 
     /// Subscribe to a signal that changes with every event.
-    pub(crate) fn bell(&self) -> watch::Receiver<u64> {
+    pub fn bell(&self) -> watch::Receiver<u64> {
         self.events.bell.subscribe()
     }
 
-    /// Return the next events after `cursor`, and move it behind them. If there are many, this returns only the first ones. Each
-    /// event has the position after it.
-    ///
-    /// # Errors
-    /// The ledger cannot be read.
-    pub(crate) fn events_after(&self, caller: &Caller, cursor: &mut Cursor) -> Result<Vec<(Cursor, Event)>> {
-        /// The most transactions at once.
-        const MOST: u64 = 256;
-        cursor.not_after(self.height());
-        let mut sent = self.events.own_after(cursor);
-        let Some(block) = self.ledger.block(cursor.height)? else { return Ok(sent) };
-        let header = &block.header;
-        if cursor.sent == 0 {
-            cursor.sent = 1;
-            sent.push((*cursor, Event::Block(api::log_line::head(&block))));
-        }
-        let mut names = Names::new(caller);
-        // The position comes from the client, so it may be anything.
-        let next = header.first_index.saturating_add(cursor.sent - 1);
-        let end = header.log_size.min(next.saturating_add(MOST));
-        for index in next..end {
-            cursor.sent += 1;
-            if let Some(logged) = self.ledger.transaction_at(index)?
-                && names.shows(self, &logged)?
-            {
-                sent.push((*cursor, Event::Transaction(Box::new(names.line(self, &logged)?))));
-            }
-        }
-        if end == header.log_size {
-            (cursor.height, cursor.sent) = (cursor.height + 1, 0);
-        }
-        Ok(sent)
-    }
-
     /// Tell watchers that a conversation has changed.
-    pub(crate) fn report_message(&self, who: &str, id: Option<&str>) {
+    pub fn report_message(&self, who: &str, id: Option<&str>) {
         self.events.message(self.height(), who, id);
     }
 }

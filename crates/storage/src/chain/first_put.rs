@@ -3,20 +3,20 @@
 //! A `chmod`, or saving the same bytes again, is a new put. Each transaction names the one whose entry it replaced (`prior`), and a
 //! move also the one whose entry it moved (`source`). The run ends at another content, a removal, or an erased transaction.
 
-use crate::error::Result;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
+use wizefs_api::error::Result;
 use wizefs_ledger::state::EntryVersion;
 use wizefs_ledger::{
-    BucketId, Content, Entry, EntryNode, FileBody, FileOp, History, Leaf, Ledger, Logged, Order, Put, Transaction,
+    BucketId, Content, Entry, EntryNode, FileBody, FileOp, Leaf, Ledger, LogScope, Logged, Order, Put, Transaction,
     TreePath, TxId,
 };
 
 /// An entry: the transaction that set or moved it, and the path that it had later.
-type Place = (TxId, TreePath);
+pub(crate) type Place = (TxId, TreePath);
 
 /// The oldest sealed put of the run that leads to this entry. `is_same` recognises the content.
-pub(super) fn first_put(
+pub(crate) fn first_put(
     ledger: &Ledger,
     entry: Place,
     mut is_same: impl FnMut(&Content) -> bool,
@@ -57,7 +57,7 @@ pub(super) fn last_put(
     origin: &dyn Fn(&Put) -> Result<Option<Place>>,
 ) -> Result<Option<Entry>> {
     let mut seen = HashSet::new();
-    let history = History::Path(*bucket, entry.1.clone());
+    let history = LogScope::Path(*bucket, entry.1.clone());
     let mut entries = vec![entry];
     while let Some((txid, path)) = entries.pop() {
         let logged = ledger.transaction(&txid)?;
@@ -85,7 +85,7 @@ pub(super) fn last_put(
 }
 
 /// The entry that an erased change has replaced at `path`. The change no longer names it, but the history of the file still has it.
-fn before_erased(ledger: &Ledger, history: &History, erased: &Logged, path: &TreePath) -> Result<Option<Place>> {
+fn before_erased(ledger: &Ledger, history: &LogScope, erased: &Logged, path: &TreePath) -> Result<Option<Place>> {
     let Some(index) = erased.index else { return Ok(None) };
     let mut before: Option<Place> = None;
     let visited = ledger.visit_history(history, Order::NewestFirst, Some(index), &mut |logged| {

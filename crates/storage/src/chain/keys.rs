@@ -1,12 +1,12 @@
 //! The wallet `default` and the log key, which are created together with the chain, and the ledger that they open.
 
-use crate::error::{Error, Kind, Result};
-use crate::node::{Node, errors};
-use crate::registry::Registry;
-use crate::root::Root;
-use crate::wallets;
+use super::open_errors;
 use std::fs::File;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::registry::Registry;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::wallets;
 use wizefs_ledger::{KeyError, Ledger, LedgerError, LogKey, OpenOptions, Wallet};
 
 /// With this many pending transactions, new changes wait for a block.
@@ -15,7 +15,7 @@ const MEMPOOL_LIMIT: u64 = 16_384;
 const BEGUN: &str = ".log.key";
 
 /// Open the chain, or create it with new keys on first use.
-pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits: u8) -> Result<Ledger> {
+pub fn open_ledger(root: &Root, registry: &Registry, stamp_bits: u8) -> Result<Ledger> {
     let (folder, begun) = (root.ledger(), root.wallets().join(BEGUN));
     let is_first = is_first_use(root, registry, &begun)?;
     if !is_first && is_empty(&folder)? {
@@ -31,7 +31,7 @@ pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits:
     let log_path = if is_first { begun.clone() } else { root.log_key() };
     let log_key = key(&log_path, is_first, LogKey::load, LogKey::generate, LogKey::save)?;
     let options = OpenOptions { wallet, log_key, create: is_first, stamp_bits, mempool_limit: MEMPOOL_LIMIT };
-    let ledger = Ledger::open(&folder, options).map_err(|e| errors::open_ledger(&folder, e))?;
+    let ledger = Ledger::open(&folder, options).map_err(|e| open_errors::open_ledger(&folder, e))?;
     if is_first {
         let named = std::fs::rename(&begun, root.log_key()).and_then(|()| File::open(root.wallets())?.sync_all());
         named.map_err(|e| Error::io(Kind::ConfigSave, format!("cannot make {}", root.log_key().display()), &e))?;
@@ -42,29 +42,6 @@ pub(in crate::node) fn open_ledger(root: &Root, registry: &Registry, stamp_bits:
         return Err(Error::new(Kind::ConfigOpen, why).hint(hint));
     }
     Ok(ledger)
-}
-
-/// Fail if the next start would not find the keys of this ledger.
-pub(in crate::node) fn expect_saved(node: &Node) -> Result<()> {
-    let Node { root, ledger, .. } = node;
-    // During a rotation, the file has the old key for a moment.
-    let settled = node.is_rotating.try_lock_for(crate::clock::SECOND).filter(|is_rotating| !**is_rotating);
-    let wallet_path = root.wallets().join(wallets::DEFAULT);
-    let wallet = key(&wallet_path, false, Wallet::load, Wallet::generate, Wallet::save)?;
-    let log_key = key(&root.log_key(), false, LogKey::load, LogKey::generate, LogKey::save)?;
-
-    // A ledger that cannot be read is listed by itself.
-    let first = ledger.first_address(&wallet.address());
-    let is_retired = settled.is_some() && ledger.final_key(wallet.public()).is_ok_and(|key| key != *wallet.public());
-    let wrong = if is_retired || first.is_ok_and(|first| first != ledger.own().public().address()) {
-        wallet_path
-    } else if log_key.public() != ledger.genesis().log_key {
-        root.log_key()
-    } else {
-        return Ok(());
-    };
-    let message = format!("the key {} is not the current one of this ledger", wrong.display());
-    Err(Error::new(Kind::ConfigParse, message).hint("restore it from a copy"))
 }
 
 /// Whether this root never had a chain. If a ledger has vanished, or its disk is not mounted, wizefs must not create a new one.
@@ -86,7 +63,7 @@ fn exists(path: &Path) -> Result<bool> {
 }
 
 /// Load a key. Only a root without a chain gets a new key, because an existing chain accepts no other.
-fn key<K>(
+pub(crate) fn key<K>(
     path: &Path,
     fresh: bool,
     load: impl Fn(&Path) -> std::result::Result<K, KeyError>,

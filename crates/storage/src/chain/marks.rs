@@ -4,27 +4,27 @@
 //! disk may zero several.
 
 use super::first_put::last_put;
-use crate::error::Result;
-use crate::notary::bucket_key;
-use crate::peer::copying::PassedMark;
 use std::ops::ControlFlow;
+use wizefs_api::error::Result;
+use wizefs_datadir::root::rows::bucket_key;
 use wizefs_fs::{LedgerEntry, Mark, Provenance};
 use wizefs_ledger::{
-    BucketId, Cause, Content, Entry, FileBody, FileOp, Hash, History, Ledger, Logged, Order, Put, TreePath, TxId,
+    BucketId, Cause, Content, Entry, FileBody, FileOp, Hash, Ledger, LogScope, Logged, Order, Put, TreePath, TxId,
 };
+use wizefs_peer::copying::PassedMark;
 
 #[derive(Clone, Copy)]
-pub(crate) struct Marks<'a> {
+pub struct Marks<'a> {
     ledger: &'a Ledger,
     bucket: &'a BucketId,
 }
 
-pub(crate) fn is_foreign(entry: &Entry) -> bool {
+pub fn is_foreign(entry: &Entry) -> bool {
     entry.leaf().is_some_and(|leaf| leaf.cause == Cause::Foreign)
 }
 
 impl<'a> Marks<'a> {
-    pub(crate) fn of(ledger: &'a Ledger, bucket: &'a BucketId) -> Marks<'a> {
+    pub fn of(ledger: &'a Ledger, bucket: &'a BucketId) -> Marks<'a> {
         Marks { ledger, bucket }
     }
 
@@ -36,7 +36,7 @@ impl<'a> Marks<'a> {
     }
 
     /// The rows that say which contents are damage or only found, for a backup.
-    pub(crate) fn provenance_rows(&self) -> Result<Vec<wizefs_ledger::Row>> {
+    pub fn provenance_rows(&self) -> Result<Vec<wizefs_ledger::Row>> {
         /// Of each kind. The others count as edits with the work of programs after a rescue.
         const MOST: usize = 5000;
 
@@ -54,13 +54,13 @@ impl<'a> Marks<'a> {
     }
 
     /// The same for the next home.
-    pub(crate) fn to_pass_on(self) -> Result<Vec<PassedMark>> {
+    pub fn to_pass_on(self) -> Result<Vec<PassedMark>> {
         let passed = |(key, value): wizefs_ledger::Row| Some((*key.last_chunk()?, value?.try_into().ok()?));
         Ok(self.provenance_rows()?.into_iter().filter_map(passed).collect())
     }
 
     /// Take those of the last home.
-    pub(crate) fn take(&self, marks: &[PassedMark]) -> Result<()> {
+    pub fn take(&self, marks: &[PassedMark]) -> Result<()> {
         let row = |(key, value): &PassedMark| {
             (bucket_key(self.bucket, b'r', &[Provenance::PREFIX, key].concat()), Some(value.to_vec()))
         };
@@ -85,7 +85,7 @@ impl<'a> Marks<'a> {
         Ok(entry.mode().is_none() || !self.provenance(Some(Provenance::of_folder(change.change)))?.has_writes)
     }
 
-    pub(crate) fn mark(&self, entry: &Entry) -> Result<Mark> {
+    pub fn mark(&self, entry: &Entry) -> Result<Mark> {
         let blake3 = entry.hashed().map(|(_, blake3)| blake3);
         Ok(match entry.leaf().map(|leaf| leaf.cause) {
             Some(Cause::Foreign) if self.provenance(blake3)?.is_damaged => Mark::Damaged,
@@ -98,7 +98,7 @@ impl<'a> Marks<'a> {
     }
 
     /// Whether wizefs has only found a foreign content, so that no program in the mount has its work in it.
-    pub(crate) fn is_found(&self, entry: &Entry) -> Result<bool> {
+    pub fn is_found(&self, entry: &Entry) -> Result<bool> {
         match entry.leaf().filter(|_| is_foreign(entry)).map(|leaf| leaf.content.file()) {
             Some(Some((_, blake3))) => Ok(!self.provenance(blake3)?.has_writes),
             is_link => Ok(is_link.is_some()),
@@ -106,7 +106,7 @@ impl<'a> Marks<'a> {
     }
 
     /// What a repair makes of a foreign file: its last entry without damage, or for an edit its last one that is not foreign.
-    pub(crate) fn last_good(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
+    pub fn last_good(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
         if !self.is_damaged(entry)? {
             return self.last_vouched(entry, path);
         }
@@ -114,12 +114,12 @@ impl<'a> Marks<'a> {
     }
 
     /// The last entry of a file that has hashes and no damage.
-    pub(crate) fn last_hashed(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
+    pub fn last_hashed(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
         self.last_entry(entry, path, &|entry| Ok(entry.hashed().is_some() && !self.is_damaged(entry)?))
     }
 
     /// The last entry that is not foreign, of a file whose present one is.
-    pub(crate) fn last_vouched(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
+    pub fn last_vouched(&self, entry: &Entry, path: &TreePath) -> Result<Option<Entry>> {
         if is_foreign(entry) { self.last_entry(entry, path, &|entry| Ok(!is_foreign(entry))) } else { Ok(None) }
     }
 
@@ -161,12 +161,12 @@ impl<'a> Marks<'a> {
     }
 
     /// As [`Marks::is_new`], and it has not taken the place of a recorded file or folder.
-    pub(crate) fn is_addition(&self, entry: &Entry, path: &TreePath) -> Result<bool> {
+    pub fn is_addition(&self, entry: &Entry, path: &TreePath) -> Result<bool> {
         Ok(self.is_new(entry, path)? && self.provenance(Some(Provenance::of_swap(path.as_bytes())))?.has_writes)
     }
 
     /// Whether the ledger has a file or folder only because wizefs has found it.
-    pub(crate) fn is_new(&self, entry: &Entry, path: &TreePath) -> Result<bool> {
+    pub fn is_new(&self, entry: &Entry, path: &TreePath) -> Result<bool> {
         let mut left = vec![(path.clone(), entry.clone())];
         while let Some((path, entry)) = left.pop() {
             if !entry.is_directory() {
@@ -187,7 +187,7 @@ impl<'a> Marks<'a> {
     }
 
     /// The file at a path for the bucket's recorder, or with `is_vouched` its last content that is not foreign.
-    pub(super) fn ledger_entry(&self, path: &TreePath, is_vouched: bool) -> Result<Option<LedgerEntry>> {
+    pub(crate) fn ledger_entry(&self, path: &TreePath, is_vouched: bool) -> Result<Option<LedgerEntry>> {
         let entry = match self.ledger.entry(self.bucket, path)? {
             Some(entry) if is_vouched && is_foreign(&entry) => self.last_vouched(&entry, path)?,
             entry => entry,
@@ -212,7 +212,7 @@ impl<'a> Marks<'a> {
     }
 
     /// Whether one of the last changes at a path has put this content.
-    pub(super) fn had_content(&self, path: TreePath, blake3: &[u8; 32]) -> Result<bool> {
+    pub(crate) fn had_content(&self, path: TreePath, blake3: &[u8; 32]) -> Result<bool> {
         /// An archive is behind its ledger only by what is waiting for the next commit.
         const MOST: usize = 10_000;
 
@@ -228,7 +228,7 @@ impl<'a> Marks<'a> {
             if had_it || count == MOST { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         };
 
-        let history = History::Path(*self.bucket, path);
+        let history = LogScope::Path(*self.bucket, path);
         self.ledger.visit_history(&history, Order::NewestFirst, None, &mut visit)?;
         Ok(had_it)
     }

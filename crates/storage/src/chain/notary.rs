@@ -1,16 +1,18 @@
 //! The notary turns the changes of a bucket into signed transactions. No other code makes transactions about files.
 
-use crate::who::Attribution;
+use super::attribution::Attribution;
+use crate::version_rows::trouble;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_api as api;
+use wizefs_datadir::root::rows::bucket_key;
 use wizefs_fs::{Actors, BucketPath, Change, ChangeSink, Op, Row, RowVisitor, SinkError};
-use wizefs_ledger::store::StoreError;
 use wizefs_ledger::{
     BucketId, Draft, FileOp, Hash, Label, Ledger, LedgerError, Space, Standing, Statement, TreePath, TxId, Wallet,
 };
 
 /// Changes that may wait for the other nodes of a chain.
-pub(crate) const MOST_PENDING: u64 = 60_000;
+pub const MOST_PENDING: u64 = 60_000;
 /// Before the id of a bucket, the key of a row that says that the ledger has refused one of its changes.
 const REFUSED: &[u8] = b"refused/";
 
@@ -64,20 +66,20 @@ impl Notary {
     }
 
     /// The number of the last change that this node has stated in a bucket, or 0.
-    pub(crate) fn last_change(ledger: &Ledger, bucket: &BucketId) -> Result<u64, SinkError> {
+    pub fn last_change(ledger: &Ledger, bucket: &BucketId) -> Result<u64, SinkError> {
         let Some(bytes) = ledger.local(&bucket_key(bucket, b'#', &[])).map_err(trouble)? else { return Ok(0) };
         let number = <[u8; 8]>::try_from(bytes.as_slice());
         number.map(u64::from_be_bytes).map_err(|_| SinkError::Broken("the number of the last change is damaged".into()))
     }
 
     /// State changes that follow the one with the number `last`, in a bucket whose files then follow the log.
-    pub(crate) fn restate(
+    pub fn restate(
         ledger: &Ledger,
         bucket: &BucketId,
         last: u64,
         changes: &[(wizefs_ledger::Cause, FileOp)],
     ) -> Result<(), LedgerError> {
-        let time_us = crate::api::now_us();
+        let time_us = api::now_us();
         let draft = |(change, (cause, op))| Draft {
             time_us,
             statement: Statement::File { bucket: *bucket, change, cause, op },
@@ -86,7 +88,7 @@ impl Notary {
     }
 
     /// Name a bucket of which the ledger has refused a change. Each is named once, as `fsync` reports a failed write once.
-    pub(crate) fn take_refusal(ledger: &Ledger, wanted: Option<&str>) -> Result<Option<Label>, LedgerError> {
+    pub fn take_refusal(ledger: &Ledger, wanted: Option<&str>) -> Result<Option<Label>, LedgerError> {
         let mut buckets = Vec::new();
         ledger.local_scan(REFUSED, &mut |key, _| {
             buckets.extend(key[REFUSED.len()..].try_into().map(Hash));
@@ -156,11 +158,6 @@ impl Notary {
         self.state(Vec::new(), &[], &self.rows(last, rows)).map_err(trouble)?;
         Ok(())
     }
-}
-
-/// Rows of a bucket have its id before their keys; the number of the last change is in a row of its own.
-pub(crate) fn bucket_key(bucket: &BucketId, tag: u8, key: &[u8]) -> Vec<u8> {
-    [&bucket.0[..], &[tag], key].concat()
 }
 
 impl ChangeSink for Notary {
@@ -251,16 +248,6 @@ pub(crate) fn has_link(
     let entry = ledger.entry(bucket, &tree_path(path)?).map_err(trouble)?;
     let wanted = wizefs_ledger::Content::Symlink { target: target.to_vec() };
     Ok(entry.as_ref().and_then(wizefs_ledger::Entry::leaf).is_some_and(|leaf| leaf.content == wanted))
-}
-
-pub(crate) fn trouble(error: LedgerError) -> SinkError {
-    match error {
-        LedgerError::Full => SinkError::NoSpace(error.to_string()),
-        LedgerError::Store(StoreError::Io(why) | StoreError::Locked(why)) => SinkError::Failing(why),
-        LedgerError::Poisoned(_) | LedgerError::Store(_) | LedgerError::Refused(_) | LedgerError::Spent(_) => {
-            SinkError::Broken(error.to_string())
-        }
-    }
 }
 
 fn tree_path(path: &BucketPath) -> Result<TreePath, SinkError> {

@@ -1,12 +1,12 @@
 //! The errors of opening a ledger.
 
-use crate::error::{Error, Kind};
 use std::path::Path;
+use wizefs_api::error::{Error, Kind};
 use wizefs_ledger::OpenError;
 use wizefs_ledger::store::StoreError;
 
 /// The error if the files of the ledger in `folder` cannot be used.
-pub(super) fn store(folder: &Path, error: StoreError) -> Error {
+pub(crate) fn store(folder: &Path, error: StoreError) -> Error {
     open_ledger(folder, OpenError::Store(error))
 }
 

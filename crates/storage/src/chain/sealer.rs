@@ -3,32 +3,21 @@
 //! Order: cut the mempool, sync the buckets with changes below the cut, seal, end their intents. A block is sealed every 500 ms
 //! while there is work, or when it has 4,096 transactions. If sealing is slow, the pause grows up to 5 s.
 
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::chain::marks::Marks;
-use crate::node::cluster::Cluster;
-use crate::node::cluster::{self, rollback};
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::health::mass_changes::DETECTOR;
-use crate::node::snapshots;
-use crate::node::versions::Versions;
-use crate::peer::Links;
+use super::{Chain, consensus};
+
 use parking_lot::{Condvar, Mutex};
-use std::fs::File;
-use std::io::ErrorKind;
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
-use wizefs_fs::packs::Packs;
-use wizefs_fs::{BucketPath, Change, ChangeSink, ContentWriter, LedgerEntry, Row, RowVisitor, SinkError};
-use wizefs_ledger::{BucketId, Standing, TreePath};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_ledger::{BucketId, Ledger, Standing};
 
 /// Pause between blocks while there is work.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// The longest pause under load.
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// With this many pending transactions, a block is sealed at once.
-const BLOCK_FULL: u64 = 4096;
+pub(crate) const BLOCK_FULL: u64 = 4096;
 /// A block has no more transactions than this, so that sealing needs little memory.
 const BLOCK_MOST: u64 = 2 * BLOCK_FULL;
 /// The pause is this many times as long as sealing the last block took, so that sealing stays a small part of the work.
@@ -36,10 +25,22 @@ const PAUSE_FACTOR: u32 = 4;
 /// The nice value of the sealer's thread, so that programs in the mounts come first.
 const NICENESS: i32 = 5;
 
+/// A service that has work to do before or after each block. See [`Chain::subscribe`].
+pub(crate) trait BlockSubscriber: Send + Sync {
+    /// Changes of this bucket are about to be sealed. After an error they stay pending.
+    fn before_seal(&self, _bucket: &BucketId) -> Result<()> {
+        Ok(())
+    }
+
+    /// There is a new block. It has this node's own changes of these buckets, up to these numbers.
+    fn after_seal(&self, changes: &[(BucketId, u64)]);
+}
+
 /// Seals in the background and on demand.
-pub(in crate::node) struct Sealer {
-    node: Weak<Node>,
-    shared: Arc<Shared>,
+pub struct Sealer {
+    chain: Weak<Chain>,
+    pub(crate) shared: Arc<Shared>,
+    pub(super) subscribers: Mutex<Vec<Weak<dyn BlockSubscriber>>>,
     thread: Mutex<Option<JoinHandle<()>>>,
     /// One block at a time; holds how long the last one took.
     sealing: Mutex<Duration>,
@@ -48,7 +49,7 @@ pub(in crate::node) struct Sealer {
 }
 
 #[derive(Default)]
-pub(super) struct Shared {
+pub(crate) struct Shared {
     wanted: Mutex<Wanted>,
     changed: Condvar,
     /// Counts blocks, for requests that follow the log.
@@ -66,135 +67,116 @@ struct Wanted {
 }
 
 impl Sealer {
-    pub(in crate::node) fn new(node: Weak<Node>) -> Sealer {
+    pub(super) fn new(chain: Weak<Chain>) -> Sealer {
         Sealer {
-            node,
+            chain,
             shared: Arc::default(),
+            subscribers: Mutex::default(),
             thread: Mutex::default(),
             sealing: Mutex::default(),
             stuck_after: Mutex::default(),
         }
     }
 
-    pub(in crate::node) fn failure(&self) -> Option<Error> {
+    pub fn failure(&self) -> Option<Error> {
         self.shared.failure.lock().clone()
     }
 
     /// Start the thread.
-    pub(in crate::node) fn start(&self) -> Result<()> {
-        let (node, shared) = (Weak::clone(&self.node), Arc::clone(&self.shared));
+    pub fn start(&self) -> Result<()> {
+        let (chain, shared) = (Weak::clone(&self.chain), Arc::clone(&self.shared));
         // A mempool that a crash left is work from the start.
         shared.wanted.lock().work = true;
-        let thread = std::thread::Builder::new().name("sealer".to_owned()).spawn(move || run(&node, &shared));
+        let thread = std::thread::Builder::new().name("sealer".to_owned()).spawn(move || run(&chain, &shared));
         *self.thread.lock() = Some(thread.map_err(|e| Error::io(Kind::Failed, "cannot start the sealer", &e))?);
         Ok(())
     }
 
     /// End the thread.
-    pub(in crate::node) fn end(&self) {
+    pub fn end(&self) {
         self.shared.wanted.lock().end = true;
         self.shared.changed.notify_all();
         if let Some(thread) = self.thread.lock().take() {
-            // The last reference to the node may be the sealer's own.
+            // The last reference to the chain may be the sealer's own.
             if thread.thread().id() != std::thread::current().id() && thread.join().is_err() {
                 tracing::error!("the sealer panicked");
             }
         }
     }
 
-    /// The sink for the changes of a bucket. It passes them to the notary, and wakes the sealer.
-    pub(in crate::node) fn sink(
-        &self,
-        node: &Node,
-        bucket: BucketId,
-        notary: Arc<dyn ChangeSink>,
-        packs: Option<Arc<Packs>>,
-    ) -> Arc<dyn ChangeSink> {
-        let links = Arc::clone(Cluster::of(node).links());
-        Arc::new(WakingSink {
-            bucket,
-            notary,
-            packs,
-            links,
-            ledger: Arc::clone(&node.ledger),
-            shared: Arc::clone(&self.shared),
-        })
-    }
-
     /// Wake the sealer for work that did not come through a bucket.
-    pub(in crate::node) fn notice(&self) {
+    pub fn notice(&self) {
         self.shared.notice(false);
     }
 
+    /// Without one of them, a block could be ahead of its data.
+    fn subscribers(&self) -> Result<Vec<Arc<dyn BlockSubscriber>>> {
+        let all: Option<Vec<_>> = self.subscribers.lock().iter().map(Weak::upgrade).collect();
+        all.ok_or_else(|| Error::new(Kind::Stopping, "the node is stopping"))
+    }
+
     /// Seal what is pending now. With several nodes, wait for the others for at most `patience`.
-    pub(super) fn seal(&self, node: &Node, patience: Duration) -> Result<()> {
-        let asked = node.ledger.pending().next;
+    pub(super) fn seal(&self, chain: &Chain, patience: Duration) -> Result<()> {
+        let asked = chain.ledger.pending().next;
         let mut took = self.sealing.lock();
-        if Cluster::of(node).is_handed_in(asked) {
+        if chain.consensus.is_handed_in(asked) {
             // Another thread has synced these changes together with its own.
             drop(took);
-            return Cluster::of(node).order(asked, patience);
+            return chain.consensus.order(asked, patience);
         }
         let start = Instant::now();
-        let end = node.ledger.pending().next;
-        for (id, _) in node.ledger.pending_changes(end) {
-            persist(node, &id)?;
-            Versions::of(node).persist(&id);
+        let end = chain.ledger.pending().next;
+        let subscribers = self.subscribers()?;
+        for (id, _) in chain.ledger.pending_changes(end) {
+            subscribers.iter().try_for_each(|subscriber| subscriber.before_seal(&id))?;
         }
         loop {
-            let first = node.ledger.pending().first;
+            let first = chain.ledger.pending().first;
             if first >= end {
                 break;
             }
-            if node.ledger.standing() == Standing::Together {
-                node.ledger.sync()?;
-                Cluster::of(node).hand_in_below(end);
+            if chain.ledger.standing() == Standing::Together {
+                chain.ledger.sync()?;
+                chain.consensus.hand_in_below(end);
                 // Release the lock, so that other threads can send their changes during the wait.
                 drop(took);
-                return Cluster::of(node).order(end, patience);
+                return chain.consensus.order(end, patience);
             }
-            self.seal_block(node, end.min(first + BLOCK_MOST))?;
+            self.seal_block(chain, end.min(first + BLOCK_MOST))?;
         }
         *took = start.elapsed();
         Ok(())
     }
 
     /// Seal the pending transactions below `cut`, whose data is durable.
-    fn seal_block(&self, node: &Node, cut: u64) -> Result<()> {
-        let changes = node.ledger.pending_changes(cut);
-        let Some(block) = node.ledger.seal(cut)? else { return Ok(()) };
+    fn seal_block(&self, chain: &Chain, cut: u64) -> Result<()> {
+        let changes = chain.ledger.pending_changes(cut);
+        let Some(block) = chain.ledger.seal(cut)? else { return Ok(()) };
         tracing::debug!(height = block.header.height, count = block.header.count, "sealed");
-        self.sealed(node, &changes);
+        self.sealed(chain, &changes);
         Ok(())
     }
 
     /// Handle a new block, which has this node's own changes up to these numbers.
-    pub(in crate::node) fn sealed(&self, node: &Node, changes: &[(BucketId, u64)]) {
-        for (id, last) in changes {
-            Versions::of(node).changed(id);
-            node.runner.request(&DETECTOR, &id.to_string());
-            if let Some(bucket) = node.open_bucket(id)
-                && let Some(fs) = bucket.fs_at_once()
-            {
-                fs.retire(*last);
-            }
+    pub fn sealed(&self, chain: &Chain, changes: &[(BucketId, u64)]) {
+        for subscriber in self.subscribers().unwrap_or_default() {
+            subscriber.after_seal(changes);
         }
-        node.finish_rotations();
-        self.announce(node);
-        if has_unsynced_block(node) {
+        self.announce(chain);
+        if has_unsynced_block(&chain.ledger) {
             self.notice();
         }
     }
 
     /// Notify requests that follow the log or the events that there is a new block.
-    pub(in crate::node) fn announce(&self, node: &Node) {
+    pub fn announce(&self, chain: &Chain) {
         *self.shared.blocks.lock() += 1;
         self.shared.sealed.notify_all();
-        node.events.ring();
+        chain.events.ring();
     }
 
     /// Wait for a block after `seen`, at most `timeout`; returns the count of blocks.
-    pub(super) fn wait_for_block(&self, seen: u64, timeout: Duration) -> u64 {
+    pub(crate) fn wait_for_block(&self, seen: u64, timeout: Duration) -> u64 {
         let mut blocks = self.shared.blocks.lock();
         if *blocks == seen {
             self.shared.sealed.wait_for(&mut blocks, timeout);
@@ -203,54 +185,29 @@ impl Sealer {
     }
 }
 
-fn has_unsynced_block(node: &Node) -> bool {
-    node.ledger.synced_height() < node.ledger.tip().header.height
+fn has_unsynced_block(ledger: &Ledger) -> bool {
+    ledger.synced_height() < ledger.tip().header.height
 }
 
 /// Sync the last blocks if no later write has done that, because the other nodes hear only of synced ones.
-fn sync_blocks(node: &Node) -> Result<()> {
-    if has_unsynced_block(node) { node.ledger.sync().map_err(Error::from) } else { Ok(()) }
-}
-
-/// Make the data and names of a bucket durable. A bucket that is being opened is synced through the path of its backing, because
-/// its recovery already reports changes and may wait for the sealer. If the backing is gone, for example with an unplugged disk,
-/// there is nothing to sync, and the changes of other buckets are sealed anyway.
-fn persist(node: &Node, id: &BucketId) -> Result<()> {
-    if let Some(bucket) = node.open_bucket(id) {
-        // The path of a folder that is mounted over itself leads to this node.
-        let mounted = bucket.mount.lock().as_ref().map(|mounted| mounted.file_system());
-        if let Some(fs) = mounted {
-            return Ok(fs.persist()?);
-        }
-        if let Some(fs) = bucket.fs_at_once() {
-            return Ok(fs.persist()?);
-        }
-    }
-    let Some(backing) = node.backing_of(id)? else { return Ok(()) };
-    let synced = File::open(&backing).and_then(|folder| Ok(rustix::fs::syncfs(folder)?));
-    if let Err(e) = &synced
-        && matches!(e.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
-    {
-        tracing::warn!(backing = %backing.display(), "sealed without syncing a bucket, because its backing is gone");
-        return Ok(());
-    }
-    synced.map_err(|e| Error::io(Kind::Failed, format!("cannot sync {}", backing.display()), &e))
+fn sync_blocks(ledger: &Ledger) -> Result<()> {
+    if has_unsynced_block(ledger) { ledger.sync().map_err(Error::from) } else { Ok(()) }
 }
 
 /// The thread: wait for work, let it gather, seal.
-fn run(node: &Weak<Node>, shared: &Shared) {
+fn run(chain: &Weak<Chain>, shared: &Shared) {
     if let Err(e) = rustix::process::setpriority_process(None, NICENESS) {
         tracing::debug!(error = %e, "the sealer runs at normal priority");
     }
     let mut pause = INTERVAL;
     let mut rest = Duration::ZERO;
     while gather(shared, pause, rest) {
-        let Some(node) = node.upgrade() else { return };
-        let sealed = sync_blocks(&node).and_then(|()| node.sealer.seal(&node, cluster::SHORT_PATIENCE));
+        let Some(chain) = chain.upgrade() else { return };
+        let sealed = sync_blocks(&chain.ledger).and_then(|()| chain.sealer.seal(&chain, consensus::SHORT_PATIENCE));
         *shared.failure.lock() = sealed.clone().err();
         match sealed {
             Ok(()) => {
-                let took = *node.sealer.sealing.lock();
+                let took = *chain.sealer.sealing.lock();
                 pause = (took * PAUSE_FACTOR).clamp(INTERVAL, INTERVAL_MAX);
                 rest = took.min(INTERVAL_MAX);
             }
@@ -289,7 +246,7 @@ fn gather(shared: &Shared, pause: Duration, rest: Duration) -> bool {
 }
 
 impl Shared {
-    fn notice(&self, full: bool) {
+    pub(crate) fn notice(&self, full: bool) {
         let mut wanted = self.wanted.lock();
         if !wanted.work || (full && !wanted.full) {
             wanted.work = true;
@@ -302,123 +259,5 @@ impl Shared {
 impl Drop for Sealer {
     fn drop(&mut self) {
         self.end();
-    }
-}
-
-/// A sink whose submits wake the sealer. It admits no changes while the machine is set back, because its files may be old.
-struct WakingSink {
-    bucket: BucketId,
-    notary: Arc<dyn ChangeSink>,
-    packs: Option<Arc<Packs>>,
-    links: Arc<Links>,
-    ledger: Arc<wizefs_ledger::Ledger>,
-    shared: Arc<Shared>,
-}
-
-impl WakingSink {
-    fn ask<T>(&self, path: &BucketPath, ask: impl FnOnce(Marks<'_>, TreePath) -> Result<T>) -> Result<T, SinkError> {
-        let answer = tree_path(path).and_then(|path| ask(Marks::of(&self.ledger, &self.bucket), path));
-        answer.map_err(|error| SinkError::Failing(error.message))
-    }
-}
-
-impl ChangeSink for WakingSink {
-    fn last_number(&self) -> Result<u64, SinkError> {
-        self.notary.last_number()
-    }
-
-    fn admits(&self) -> Result<(), SinkError> {
-        if self.links.is_set_back() {
-            return Err(SinkError::Elsewhere(rollback::TROUBLE.to_owned()));
-        }
-        self.notary.admits()
-    }
-
-    fn records_actors(&self) -> bool {
-        self.notary.records_actors()
-    }
-
-    fn submit(&self, changes: &[Change], by: &[wizefs_fs::Actors], rows: &[Row]) -> Result<(), SinkError> {
-        // Also wake the sealer before the submit, which may wait until the sealer has made room.
-        self.shared.notice(self.ledger.pending().count() >= BLOCK_FULL);
-        self.notary.submit(changes, by, rows)?;
-        self.shared.notice(self.ledger.pending().count() >= BLOCK_FULL);
-        Ok(())
-    }
-
-    fn row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, SinkError> {
-        self.notary.row(key)
-    }
-
-    fn rows(&self, prefix: &[u8], visit: RowVisitor<'_>) -> Result<(), SinkError> {
-        self.notary.rows(prefix, visit)
-    }
-
-    fn unsealed(&self, visit: &mut dyn FnMut(&wizefs_fs::BucketPath)) -> Result<(), SinkError> {
-        self.notary.unsealed(visit)
-    }
-
-    fn has_link(&self, path: &wizefs_fs::BucketPath, target: &[u8]) -> Result<bool, SinkError> {
-        self.notary.has_link(path, target)
-    }
-
-    fn entry(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
-        self.ask(path, |marks, path| marks.ledger_entry(&path, false))
-    }
-
-    fn last_vouched(&self, path: &BucketPath) -> Result<Option<LedgerEntry>, SinkError> {
-        self.ask(path, |marks, path| marks.ledger_entry(&path, true))
-    }
-
-    fn had_content(&self, path: &BucketPath, blake3: &[u8; 32]) -> Result<bool, SinkError> {
-        self.ask(path, |marks, path| marks.had_content(path, blake3))
-    }
-
-    fn has_room_for_found(&self, file: &std::fs::File) -> bool {
-        // After an error the file is not kept, which its caller reports.
-        self.packs.as_ref().is_some_and(|packs| packs.has_room_for_found(file).unwrap_or(false))
-    }
-
-    fn has_copies(&self) -> bool {
-        self.ledger.nodes().is_some()
-    }
-
-    fn version_writer(&self) -> Option<Arc<dyn ContentWriter>> {
-        self.packs.as_ref()?.version_writer()
-    }
-
-    fn manifest_writer(&self) -> Option<Arc<dyn ContentWriter>> {
-        self.packs.as_ref()?.manifest_writer()
-    }
-
-    fn content_writer(&self) -> Option<Arc<dyn ContentWriter>> {
-        self.packs.as_ref()?.content_writer()
-    }
-
-    fn keeps(&self, size: u64, blake3: &[u8; 32]) -> bool {
-        // An index that cannot be read keeps nothing.
-        self.packs.as_ref().is_some_and(|packs| packs.is_kept(size, blake3).unwrap_or(false))
-    }
-
-    fn keeps_replaced(&self) -> bool {
-        self.packs.as_ref().is_some_and(|packs| packs.keeps_replaced())
-    }
-
-    fn takes_snapshots(&self) -> bool {
-        self.packs.as_ref().is_some_and(|packs| packs.are_on())
-    }
-
-    fn drops_snapshots(&self) -> bool {
-        !snapshots::Record::are_allowed(&self.ledger)
-    }
-
-    fn submit_snapshot(&self, snapshot: &wizefs_fs::change::Snapshot) -> Result<(), SinkError> {
-        // The sealer syncs only the packs of buckets with pending changes.
-        if let Some(Err(error)) = self.packs.as_ref().map(|packs| packs.sync()) {
-            tracing::warn!(%error, "a manifest may not be kept");
-        }
-        snapshots::submit(&self.ledger, &self.bucket, snapshot).map_err(crate::notary::trouble)?;
-        self.shared.notice(false);
-        Ok(())
     }
 }

@@ -1,21 +1,21 @@
 //! Remembers for good that this log has had another history. Each package states that.
 
-use crate::error::Result;
-use crate::node::Node;
-use crate::offsite::notes::{self, SECOND_HISTORY};
-use wizefs_ledger::Row;
+use super::Chain;
+use wizefs_api::error::Result;
+use wizefs_ledger::{Ledger, Row};
+use wizefs_stores::notes::{self, SECOND_HISTORY};
 
-pub(crate) fn is_known(node: &Node) -> Result<bool> {
-    Ok(node.ledger.local(SECOND_HISTORY)?.is_some())
+pub fn is_known(ledger: &Ledger) -> Result<bool> {
+    Ok(ledger.local(SECOND_HISTORY)?.is_some())
 }
 
-pub(crate) fn row() -> Row {
+pub fn row() -> Row {
     (SECOND_HISTORY.to_vec(), Some(Vec::new()))
 }
 
-pub(crate) fn note(node: &Node) -> Result<()> {
-    if is_known(node)? {
+pub fn note(chain: &Chain) -> Result<()> {
+    if is_known(&chain.ledger)? {
         return Ok(());
     }
-    Ok(notes::write_backed_up(node.root(), &node.ledger, row())?)
+    Ok(notes::write_backed_up(&chain.root, &chain.ledger, row())?)
 }

@@ -1,94 +1,27 @@
-//! Lets a command see what programs have just done. It waits only for the paths and the level that it needs.
+//! Waits for a block only as long as one can be expected.
 
-use crate::error::{Error, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::cluster::{self, Cluster};
-use crate::node::past::{has_pending, has_pending_snapshot};
-use crate::warning::{self, Warning};
-use std::time::{Duration, Instant};
-use wizefs_fs::{BucketPath, Delay, Level, Waited};
+use super::{Chain, consensus};
+use std::time::Duration;
+use wizefs_api::error::Result;
 
-/// How long a query waits for changes that are queued.
-const PATIENCE: Duration = Duration::from_secs(5);
-
-/// The warning for a query that goes on without the newest changes. It names no bucket, because the client may not see all.
-#[must_use]
-#[derive(Debug)]
-pub(crate) struct Behind(pub(crate) Option<Warning>);
-
-impl Node {
-    /// Wait briefly for the queued changes of a path, or of all buckets.
-    pub(crate) fn wait_for_queued(&self, scope: Option<(&BucketName, &BucketPath)>) -> Behind {
-        let level = Level::Queued(Instant::now() + PATIENCE);
-        let root = BucketPath::ROOT;
-        let mut delay: Option<Delay> = None;
-
-        for bucket in self.open_buckets().iter().filter(|bucket| scope.is_none_or(|(name, _)| *name == bucket.name)) {
-            // A bucket that is being opened or closed has no programs, and a path that cannot be stored has no changes.
-            let waited = bucket.fs_at_once().map(|fs| fs.wait_for(scope.map_or(&root, |(_, path)| path), level));
-            if let Some(Ok(Waited::Behind(why))) = waited {
-                delay = Some(why);
-            }
-        }
-
-        Behind(delay.map(|delay| {
-            let why = match delay {
-                Delay::LargeFile => "a large file is being hashed",
-                Delay::Ledger => "the ledger accepts no changes",
-                _ => "programs are changing many files",
-            };
-            warning::behind(&why)
-        }))
-    }
-
-    /// Make the last changes at or below a path final, or else durable. The bucket may be locked or have lost its backing, because
-    /// its past does not need that.
-    pub(crate) fn make_final(&self, name: &BucketName, scope: &BucketPath, level: Level) -> Result<()> {
-        if let Err(error) =
-            self.bucket(name).and_then(|bucket| bucket.fs()?.wait_for(scope, level).map_err(Error::from))
-        {
-            tracing::debug!(bucket = %name, %error, "nothing is recorded before its past is read");
-        }
-        match self.ledger.bucket_named(name.as_str())? {
-            Some(bucket) if has_pending(self, &bucket.id) || has_pending_snapshot(self, &bucket.id) => {
-                self.seal_unless_stalled()
-            }
-            _ => Ok(()),
-        }
-    }
-
+impl Chain {
     /// Whether no block can be expected for now.
-    pub(in crate::node) fn is_stalled(&self) -> bool {
-        *self.sealer.stuck_after.lock() == Some(self.ledger.tip().header.height) || Cluster::of(self).stall().is_some()
+    pub(crate) fn is_stalled(&self) -> bool {
+        *self.sealer.stuck_after.lock() == Some(self.ledger.tip().header.height) || self.consensus.is_stalled()
     }
 
     /// The time of the oldest change of a file that cannot become final for now.
-    pub(crate) fn stalled_since_us(&self) -> Option<u64> {
+    pub fn stalled_since_us(&self) -> Option<u64> {
         let txid = self.is_stalled().then(|| self.ledger.first_pending_change())??;
         // The health check reports a ledger that cannot be read.
         Some(self.logged(&txid).ok()??.time_us)
     }
 
     /// Make the pending transactions final, or else durable.
-    pub(crate) fn seal_unless_stalled(&self) -> Result<()> {
+    pub fn seal_unless_stalled(&self) -> Result<()> {
         let (height, cut) = (self.ledger.tip().header.height, self.ledger.pending().next);
-        self.seal_or_keep_within(if self.is_stalled() { Duration::ZERO } else { cluster::PATIENCE })?;
+        self.seal_or_keep_within(if self.is_stalled() { Duration::ZERO } else { consensus::PATIENCE })?;
         *self.sealer.stuck_after.lock() = (self.ledger.pending().first < cut).then_some(height);
         Ok(())
-    }
-
-    /// Wait for the saves at or below a path. One may have replaced what is about to be erased, or have the same content. A failure
-    /// is only a warning, because an erasure must work on a full disk.
-    pub(crate) fn wait_before_erasure(&self, name: &BucketName, scope: &BucketPath) -> Behind {
-        let Some(bucket) = self.open_buckets().into_iter().find(|bucket| bucket.name == *name) else {
-            return Behind(None);
-        };
-        let waited = bucket.fs().and_then(|fs| {
-            // A content must not arrive after its erasure.
-            fs.finish_copies();
-            fs.wait_for(scope, Level::Saves).map_err(Error::from)
-        });
-        Behind(waited.err().map(|error| warning::saves_not_recorded(&error)))
     }
 }

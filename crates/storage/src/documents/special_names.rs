@@ -50,7 +50,7 @@ pub(super) fn database_of(path: &[u8]) -> Option<&[u8]> {
 }
 
 /// Whether the last name of a decrypted path is enough to know a lock file or a temporary file.
-pub(super) fn is_temporary(path: &[u8]) -> bool {
+pub(crate) fn is_temporary(path: &[u8]) -> bool {
     let name = last_name(path);
     let has_form = |(start, end): &(&str, &str)| {
         name.len() > start.len() + end.len() && name.starts_with(start.as_bytes()) && name.ends_with(end.as_bytes())

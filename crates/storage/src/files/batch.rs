@@ -1,20 +1,18 @@
 //! Moves or deletes the entries that a user has seen in a list, and makes all changes final together.
 
+use super::Files;
 use super::conditions::Conditions;
 use super::guard::Fate;
 use super::in_use::{InUse, IsLocked};
-use crate::api::{self, BatchAction, BatchRequest, EntryState, SeenEntry};
-use crate::error::MOST_NAMED;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path};
-use crate::node::Node;
-use crate::node::access::{Action, Caller};
-use crate::warning::{self, Warning};
-use wizefs_fs::FsError;
-use wizefs_fs::{BucketPath, FoundKind};
+use crate::access::{Action, Caller};
+use wizefs_api::error::{Error, Kind, MOST_NAMED, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, BatchAction, BatchRequest, EntryState, SeenEntry};
+use wizefs_fs::{BucketPath, FoundKind, FsError};
 
 struct Batch<'a> {
-    node: &'a Node,
+    files: &'a Files,
     caller: &'a Caller,
     name: &'a BucketName,
     action: BatchAction,
@@ -31,9 +29,9 @@ fn numbered(path: &[u8], number: u64, is_folder: bool) -> Vec<u8> {
     [stem, format!(" ({number})").as_bytes(), extension].concat()
 }
 
-impl Node {
+impl Files {
     /// One entry that fails does not stop the others.
-    pub(crate) fn batch(
+    pub fn batch(
         &self,
         caller: &Caller,
         name: &BucketName,
@@ -42,7 +40,7 @@ impl Node {
     ) -> Result<api::Warned<api::BatchReply>> {
         let in_use = self.in_use(name, request.seen_ms.unwrap_or(api::now_us() / 1000), is_locked)?;
         let mut batch = Batch {
-            node: self,
+            files: self,
             caller,
             name,
             action: request.action,
@@ -58,7 +56,7 @@ impl Node {
             }
         }
 
-        self.seal_or_keep()?;
+        self.chain.seal_or_keep()?;
         let mut warnings = batch.warnings;
         let unnamed = warnings.drain(warnings.len().min(MOST_NAMED)..).count() as u64;
         warnings.extend((unnamed > 0).then(|| warning::more(unnamed)));
@@ -69,7 +67,7 @@ impl Node {
 impl Batch<'_> {
     fn apply(&mut self, seen: &SeenEntry) -> Result<()> {
         let path = self.changeable(&seen.path.bytes())?;
-        let is_as_seen = match self.node.entry_at(self.caller, self.name, &path) {
+        let is_as_seen = match self.files.entry_at(self.caller, self.name, &path) {
             Err(error) if error.kind == Kind::FileMissing => false,
             present => self.is_as_seen(seen, &present?),
         };
@@ -93,7 +91,7 @@ impl Batch<'_> {
         if path.is_root() {
             return Err(Error::new(Kind::BadPath, "the top folder cannot be moved, replaced or deleted"));
         }
-        self.node.check_access(self.caller, self.name, &path, Action::Remove)?;
+        self.files.access.check_access(self.caller, self.name, &path, Action::Remove)?;
         self.in_use.expect_unlocked(&path)?;
         Ok(path)
     }
@@ -116,7 +114,7 @@ impl Batch<'_> {
 
     /// The tree is listed first, so a file that is saved into it meanwhile stays.
     fn delete(&mut self, top: BucketPath, is_folder: bool) -> Result<()> {
-        let bucket = self.node.bucket(self.name)?;
+        let bucket = self.files.buckets.bucket(self.name)?;
         let mut folders = Vec::from_iter(is_folder.then(|| top.clone()));
         let mut paths = vec![top.clone()];
         while let Some(folder) = folders.pop() {
@@ -134,7 +132,7 @@ impl Batch<'_> {
         self.in_use.expect_free(&top)?;
 
         for (done, path) in paths.iter().rev().enumerate() {
-            match self.node.remove_entry(self.caller, &Conditions::default(), self.name, path) {
+            match self.files.remove_entry(self.caller, &Conditions::default(), self.name, path) {
                 Ok(fate) => self.note(path, &fate),
                 Err(error) if done == 0 => return Err(error),
                 Err(error) => {
@@ -155,14 +153,14 @@ impl Batch<'_> {
 
         let mut folder = BucketPath::ROOT;
         for part in to.components() {
-            if self.creates_folders && self.node.kind_at(name, &folder)?.is_none() {
-                self.node.make_dir(self.caller, name, &folder)?;
+            if self.creates_folders && self.files.kind_at(name, &folder)?.is_none() {
+                self.files.make_dir(self.caller, name, &folder)?;
             }
             folder = folder.join(part).map_err(FsError::from)?;
         }
 
         self.in_use.expect_free(&to)?;
-        let fate = self.node.rename_pending(self.caller, name, from, &to)?;
+        let fate = self.files.rename_pending(self.caller, name, from, &to)?;
         self.note(&to, &fate);
         Ok(())
     }
@@ -170,9 +168,9 @@ impl Batch<'_> {
     fn target(&self, wanted: &[u8], is_folder: bool) -> Result<BucketPath> {
         let name = self.name;
         let mut to = bucket_path(wanted)?;
-        self.node.check_access(self.caller, name, &to, Action::Look)?;
+        self.files.access.check_access(self.caller, name, &to, Action::Look)?;
         let mut number: u64 = 1;
-        while let Some(kind) = self.node.kind_at(name, &to)?.filter(|_| !to.is_root()) {
+        while let Some(kind) = self.files.kind_at(name, &to)?.filter(|_| !to.is_root()) {
             match self.action {
                 BatchAction::KeepBoth => number += 1,
                 BatchAction::Replace if !is_folder && kind != FoundKind::Directory => break,

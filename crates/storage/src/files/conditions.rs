@@ -3,25 +3,26 @@
 //! The condition is checked last when all content has arrived, just before the file appears, and conditional changes of the node
 //! take turns from there. Programs in the mount do not take part in this.
 
-use crate::error::{Error, Kind, Result};
-use crate::node::access::{Action, Caller};
-use crate::node::{Node, OpenBucket, files};
+use super::Files;
+use crate::access::{Action, Caller};
+use crate::buckets::open_bucket::OpenBucket;
 use std::io::{self, Read};
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind};
 
 /// The conditions for the present file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Conditions {
+pub struct Conditions {
     /// `If-Match`: its tag must be one of these.
-    pub(crate) matches: Option<Vec<String>>,
+    pub matches: Option<Vec<String>>,
     /// `If-None-Match`: its tag must be none of these.
-    pub(crate) differs: Option<Vec<String>>,
+    pub differs: Option<Vec<String>>,
 }
 
 impl Conditions {
     /// Whether the conditions hold for the present file, which has this entity tag (in quotes), or for no file. A file without
     /// recorded content has an empty tag.
-    pub(crate) fn hold(&self, there: Option<&str>) -> bool {
+    pub fn hold(&self, there: Option<&str>) -> bool {
         let any = |tags: &[String], same: &dyn Fn(&str) -> bool| tags.iter().any(|tag| tag == "*" || same(tag));
         // `If-Match` compares strongly, `If-None-Match` weakly.
         let matches = |tags: &[String]| there.is_some_and(|there| any(tags, &|tag| tag == there));
@@ -33,10 +34,10 @@ impl Conditions {
 }
 
 /// Content that checks the conditions when it ends.
-pub(in crate::node) struct Conditional<'a> {
-    pub(in crate::node) content: &'a mut dyn Read,
-    pub(in crate::node) wanted: &'a mut dyn FnMut() -> Result<()>,
-    pub(in crate::node) refused: Option<Error>,
+pub struct Conditional<'a> {
+    pub content: &'a mut dyn Read,
+    pub wanted: &'a mut dyn FnMut() -> Result<()>,
+    pub refused: Option<Error>,
 }
 
 impl Read for Conditional<'_> {
@@ -53,7 +54,7 @@ impl Read for Conditional<'_> {
     }
 }
 
-impl Node {
+impl Files {
     /// Refuse a change if its conditions do not hold.
     ///
     /// # Errors
@@ -76,7 +77,7 @@ impl Node {
         let there = match fs.inspect(path)? {
             None => None,
             Some(found) if found.kind != FoundKind::File => Some(String::new()),
-            Some(_) if !files::establish(fs, path)? => Some(String::new()),
+            Some(_) if !super::establish(fs, path)? => Some(String::new()),
             Some(_) => match self.last_recorded(bucket, path, super::reading::OutsideEdit::Refuse) {
                 Ok(recorded) => Some(recorded.tag()),
                 Err(error) if matches!(error.kind, Kind::Busy | Kind::Damaged) => Some(String::new()),

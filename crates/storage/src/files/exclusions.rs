@@ -1,19 +1,19 @@
 //! Changes the exclusions of a bucket. Files that lose their protection by that are reported.
 
-use super::{Exclusions, key_prefix, known, sealed};
-use crate::api::{self, ExclusionsRecord, ExclusionsReply, ExclusionsRequest};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName, pasted};
-use crate::node::buckets::conf::bucket_id;
-use crate::node::cluster::Cluster;
-use crate::node::health::check_times::{CheckTimes, Target};
-use crate::node::health::incidents;
-use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, OpenBucket};
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
-use crate::registry::BucketConf;
+mod adoption;
+
+use super::Files;
+use crate::buckets::open_bucket::OpenBucket;
+use crate::catalog::check_files::Target;
+use crate::catalog::conf::bucket_id;
+use crate::catalog::incidents;
+use crate::exclusions::{Exclusions, key_prefix, known, sealed};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName, pasted};
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_api::{self as api, ExclusionsRecord, ExclusionsReply, ExclusionsRequest};
+use wizefs_datadir::registry::BucketConf;
 use wizefs_fs::{BucketPath, Exclusion};
 use wizefs_ledger::{Draft, Pair, Statement};
 
@@ -23,7 +23,7 @@ const MAX_PATTERNS: usize = 1000;
 const MAX_PATTERN_BYTES: usize = 4096;
 
 /// Refuse a list with a bad pattern. `place` names the pattern with an index.
-pub(crate) fn checked(patterns: &[String], place: impl Fn(usize) -> String) -> Result<()> {
+pub fn checked(patterns: &[String], place: impl Fn(usize) -> String) -> Result<()> {
     let refused = |text: String| Err(Error::new(Kind::Usage, text).without_hint());
     if patterns.len() > MAX_PATTERNS {
         return refused(format!("a bucket has at most {MAX_PATTERNS} patterns, and these are {}", patterns.len()));
@@ -65,18 +65,18 @@ fn changed(before: &[String], request: &ExclusionsRequest) -> Result<(Vec<String
 }
 
 /// The exclusions of one bucket of this machine.
-pub(crate) struct Excluder<'n> {
-    pub(super) node: &'n Node,
+pub struct Excluder<'n> {
+    pub(super) files: &'n Files,
     pub(super) name: &'n BucketName,
 }
 
 impl<'n> Excluder<'n> {
-    pub(crate) fn of(node: &'n Node, name: &'n BucketName) -> Excluder<'n> {
-        Excluder { node, name }
+    pub fn of(files: &'n Files, name: &'n BucketName) -> Excluder<'n> {
+        Excluder { files, name }
     }
 
     /// Refuse the patterns for a new bucket before it is made.
-    pub(in crate::node) fn expect_possible(&self, kind: BucketKind, patterns: &[String]) -> Result<()> {
+    pub fn expect_possible(&self, kind: BucketKind, patterns: &[String]) -> Result<()> {
         if patterns.is_empty() {
             return Ok(());
         }
@@ -85,30 +85,31 @@ impl<'n> Excluder<'n> {
             return Err(Error::new(Kind::Unsupported, text).without_hint());
         }
         checked(patterns, numbered)?;
-        Cluster::of(self.node).expect_rules_from(RULES, "an exclusion")
+        self.files.chain.expect_rules_from(RULES, "an exclusion")
     }
 
     /// # Errors
     /// [`Kind::BucketUnknown`]; [`Kind::Passphrase`] for a locked bucket with exclusions.
-    pub(crate) fn show(&self) -> Result<ExclusionsReply> {
-        let exclusions = Exclusions::of(self.node, &bucket_id(&self.node.conf(self.name)?)?)?;
-        let patterns = exclusions.patterns().ok_or_else(|| crate::node::buckets::encryption::locked(self.name))?;
+    pub fn show(&self) -> Result<ExclusionsReply> {
+        let exclusions = Exclusions::of(&self.files.buckets, &bucket_id(&self.files.catalog.conf(self.name)?)?)?;
+        let patterns = exclusions.patterns().ok_or_else(|| crate::buckets::encryption::locked(self.name))?;
         Ok(ExclusionsReply { v: api::V, bucket: self.name.clone(), patterns: patterns.to_vec(), excluded_files: 0 })
     }
 
     /// The number of recorded files that are excluded.
-    pub(crate) fn count_files(&self) -> Result<u64> {
-        let node = self.node;
-        let id = bucket_id(&node.conf(self.name)?)?;
-        let exclusions = Exclusions::of(node, &id)?;
+    pub fn count_files(&self) -> Result<u64> {
+        let id = bucket_id(&self.files.catalog.conf(self.name)?)?;
+        let exclusions = Exclusions::of(&self.files.buckets, &id)?;
         if exclusions.last_change().is_none() {
             return Ok(0);
         }
 
         let mut count = Ok(0);
-        let visited = node.ledger.entries(&id, &mut |path, entry| {
+        let visited = self.files.ledger.entries(&id, &mut |path, entry| {
             if let (Ok(before), false) = (&count, entry.is_directory()) {
-                count = exclusions.covers_entry(node, path.as_bytes(), entry).map(|is_one| before + u64::from(is_one));
+                count = exclusions
+                    .covers_entry(&self.files.chain, path.as_bytes(), entry)
+                    .map(|is_one| before + u64::from(is_one));
             }
             ControlFlow::Continue(())
         });
@@ -119,19 +120,19 @@ impl<'n> Excluder<'n> {
     ///
     /// # Errors
     /// [`Kind::Usage`] for a bad pattern; [`Kind::Refused`] for recorded files under a hold; [`Kind::NotFinal`].
-    pub(crate) fn change(&self, request: &ExclusionsRequest) -> Result<ExclusionsReply> {
-        let Excluder { node, name } = *self;
-        let (conf, bucket) = (node.conf(name)?, node.bucket(name)?);
+    pub fn change(&self, request: &ExclusionsRequest) -> Result<ExclusionsReply> {
+        let Excluder { files, name } = *self;
+        let (conf, bucket) = (files.catalog.conf(name)?, files.buckets.bucket(name)?);
         self.expect_own(&conf, &request.add)?;
 
-        let _one_at_a_time = node.excluding.lock();
-        let before = Exclusions::of(node, &bucket.id)?;
+        let _one_at_a_time = files.excluding.lock();
+        let before = Exclusions::of(&files.buckets, &bucket.id)?;
         let (patterns, may_end) = changed(before.patterns().unwrap_or_default(), request)?;
         if before.patterns() == Some(&patterns) {
             return self.show();
         }
 
-        Cluster::of(node).have_newest()?;
+        files.consensus.have_newest()?;
         let mut record = ExclusionsRecord { round: before.round() + u64::from(may_end), patterns, sealed: None };
         if let Some(keys) = &bucket.keys {
             record.sealed = Some(sealed(keys, &std::mem::take(&mut record.patterns)));
@@ -139,11 +140,11 @@ impl<'n> Excluder<'n> {
         let excluded_files = self.report_unprotected(&bucket, &before, &record)?;
 
         // Keys are in the order of the log.
-        let key = [&key_prefix(&bucket.id)[..], &node.ledger.size().to_be_bytes()].concat();
+        let key = [&key_prefix(&bucket.id)[..], &files.ledger.size().to_be_bytes()].concat();
         let value = serde_json::to_vec(&record).unwrap_or_default();
         let pairs = Pair::setting(&key, Some(&value)).map_err(|why| Error::new(Kind::Usage, why))?;
         let draft = |pair| Draft { time_us: api::now_us(), statement: Statement::KeyValue(pair) };
-        node.record_and_seal(pairs.into_iter().map(draft).collect())?;
+        files.chain.record_and_seal(pairs.into_iter().map(draft).collect())?;
 
         self.follow(&bucket, may_end)?;
         Ok(ExclusionsReply { excluded_files, ..self.show()? })
@@ -157,7 +158,7 @@ impl<'n> Excluder<'n> {
                 format!("wizefs itself fills {name}, so it cannot have exclusions"),
             ));
         }
-        if let Some((_, home)) = Cluster::of(self.node).home_elsewhere(name)? {
+        if let Some((_, home)) = self.files.catalog.home_elsewhere(name)? {
             return Err(Error::new(Kind::Refused, format!("the exclusions of {name} are changed on {home}")));
         }
         self.expect_possible(conf.kind()?, patterns)
@@ -165,12 +166,12 @@ impl<'n> Excluder<'n> {
 
     /// Count the recorded files that a record is going to exclude. The problem comes first, so that no crash can hide them.
     fn report_unprotected(&self, bucket: &OpenBucket, before: &Exclusions, record: &ExclusionsRecord) -> Result<u64> {
-        let Excluder { node, name } = *self;
+        let Excluder { files, name } = *self;
         let Some((_, after)) = known(record.clone(), bucket.keys.as_ref()) else { return Ok(0) };
-        node.sync_path(name, &BucketPath::ROOT)?;
+        files.sync_path(name, &BucketPath::ROOT)?;
 
         let mut count = 0;
-        let visited = node.ledger.entries(&bucket.id, &mut |path, entry| {
+        let visited = files.ledger.entries(&bucket.id, &mut |path, entry| {
             let is_new = after.covers(path.as_bytes(), false) && !before.covers(path.as_bytes(), false);
             count += u64::from(is_new && !entry.is_directory());
             ControlFlow::Continue(())
@@ -180,12 +181,12 @@ impl<'n> Excluder<'n> {
             return Ok(0);
         }
 
-        if let Some(hold) = Holds::of(node).get(&bucket.id)? {
+        if let Some(hold) = files.holds.get(&bucket.id)? {
             let text =
                 format!("no recorded file of {name} may be excluded, because it is under a hold: {}", hold.reason);
             return Err(Error { message: text, ..hold.refusal(name.as_str()) });
         }
-        let by = api::Actor::list(&crate::who::describe(&wizefs_fs::Actors::current()));
+        let by = api::Actor::list(&crate::chain::attribution::describe(&wizefs_fs::Actors::current()));
         let by = if by.is_empty() { "wizefs" } else { &by };
         let message = format!(
             "that {by} has excluded recorded files of {name} ({count}), whose changes get no versions and no backup"
@@ -195,29 +196,33 @@ impl<'n> Excluder<'n> {
             pasted(name.as_str())
         );
         let problem = Problem::new(Code::FILES_EXCLUDED, name, message, remedy);
-        incidents::add(node, problem.offering([Action::SetVersions { bucket: name.clone() }]), node.runner.now_us())?;
+        incidents::add(
+            &files.catalog,
+            problem.offering([Action::SetVersions { bucket: name.clone() }]),
+            files.runner.now_us(),
+        )?;
         Ok(count)
     }
 
     /// Bring the recorder, the findings and the versions in line with a new record.
     fn follow(&self, bucket: &OpenBucket, may_end: bool) -> Result<()> {
-        let Excluder { node, name } = *self;
-        let exclusions = Exclusions::of(node, &bucket.id)?;
+        let Excluder { files, name } = *self;
+        let exclusions = Exclusions::of(&files.buckets, &bucket.id)?;
         exclusions.apply(&*bucket.fs()?);
 
         let mut over: Vec<api::WirePath> = Vec::new();
-        for finding in node.findings(name).below(&BucketPath::ROOT) {
-            let path = crate::name::bucket_path(&finding.path.bytes())?;
-            let is_folder = node.kind_at(name, &path).is_ok_and(|kind| kind == Some(wizefs_fs::FoundKind::Directory));
+        for finding in files.buckets.findings(name).below(&BucketPath::ROOT) {
+            let path = wizefs_api::name::bucket_path(&finding.path.bytes())?;
+            let is_folder = files.kind_at(name, &path).is_ok_and(|kind| kind == Some(wizefs_fs::FoundKind::Directory));
             over.extend(exclusions.covers(bucket.stored_path(&path)?.as_bytes(), is_folder).then_some(finding.path));
         }
-        node.forget_findings(name, &over);
+        files.buckets.forget_findings(name, &over);
 
         if may_end {
             // It finds the bytes that were never recorded.
-            CheckTimes::of(node).request(&Target::Files(name.clone()));
+            files.catalog.request_check(&Target::Files(name.clone()));
         }
-        Versions::of(node).follow_exclusions(&bucket.id)
+        files.versions.follow_exclusions(&bucket.id)
     }
 }
 

@@ -1,20 +1,20 @@
 //! Folders of a bucket by path, whether or not it is mounted: create, remove, move. WebDAV uses them.
 
-use super::existing;
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::access::{Action, Caller};
-use crate::node::{Fate, Node};
+use super::guard::Fate;
+use super::{Files, existing};
+use crate::access::{Action, Caller};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::{BucketPath, FoundKind};
 
-impl Node {
+impl Files {
     /// The entry at `path`.
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`], [`Kind::FileMissing`].
-    pub(crate) fn entry_at(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<api::Entry> {
-        let bucket = self.bucket(name)?;
+    pub fn entry_at(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<api::Entry> {
+        let bucket = self.buckets.bucket(name)?;
         bucket.check_access(caller, &*bucket.fs()?, path, Action::Look)?;
         let found = existing(&*bucket.fs()?, name, path)?;
         if found.kind == FoundKind::Directory {
@@ -28,24 +28,18 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileExists`], [`Kind::FileMissing`] if the parent is missing, [`Kind::Unsupported`].
-    pub(crate) fn make_dir(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
-        let bucket = self.bucket(name)?;
+    pub fn make_dir(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         bucket.check_access(caller, &fs, path, Action::Write)?;
         let made = caller.uploading(move || fs.make_dir(path, 0o755))?;
         made.map_err(|e| Error::cannot("make", name, path, e))?;
-        self.seal_or_keep()
+        self.chain.seal_or_keep()
     }
 
     /// Set the modification time of a file or folder. As after `touch`, the next put records it.
-    pub(crate) fn set_modified(
-        &self,
-        caller: &Caller,
-        name: &BucketName,
-        path: &BucketPath,
-        time_ns: i64,
-    ) -> Result<()> {
-        let bucket = self.bucket(name)?;
+    pub fn set_modified(&self, caller: &Caller, name: &BucketName, path: &BucketPath, time_ns: i64) -> Result<()> {
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         bucket.check_access(caller, &fs, path, Action::Write)?;
         let stored = bucket.stored_path(path)?;
@@ -58,22 +52,22 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::FileExists`] if it is not empty, [`Kind::NotAFile`] if it is not a folder.
-    pub(crate) fn remove_dir(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
-        let bucket = self.bucket(name)?;
+    pub fn remove_dir(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
+        let bucket = self.buckets.bucket(name)?;
         bucket.check_access(caller, &*bucket.fs()?, path, Action::Remove)?;
         let removed = bucket.fs()?.remove_dir(path);
         removed.map_err(|e| Error::cannot("remove", name, path, e))?;
-        self.seal_or_keep()
+        self.chain.seal_or_keep()
     }
 
     /// Move a file or folder within a bucket. The change is final when this returns.
     ///
     /// # Errors
     /// [`Kind::FileMissing`]; [`Kind::FileExists`], [`Kind::NotAFile`] for a target that cannot be replaced.
-    pub(crate) fn rename(&self, caller: &Caller, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
+    pub fn rename(&self, caller: &Caller, name: &BucketName, from: &BucketPath, to: &BucketPath) -> Result<()> {
         let fate = self.rename_pending(caller, name, from, to)?;
         self.report_fate(name, to, &fate);
-        self.seal_or_keep()
+        self.chain.seal_or_keep()
     }
 
     /// Returns what has become of the content at `to`.
@@ -84,7 +78,7 @@ impl Node {
         from: &BucketPath,
         to: &BucketPath,
     ) -> Result<Fate> {
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         bucket.check_move(caller, &*bucket.fs()?, from, to)?;
         let fate = self.guard(caller, &bucket, &*bucket.fs()?, to)?;
         let moved = bucket.fs()?.rename(from, to);

@@ -1,20 +1,21 @@
 //! Changes that did not come through wizefs: seen without reading any content, told from damage, and accepted together.
 
-use super::ledger_paths::opened_content;
-use crate::api::{self, ChangeKind, Difference, EntryState, Finding, ForeignChange, Unread, WirePath};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path};
-use crate::node::access::Caller;
-use crate::node::buckets::identity::Backing;
-use crate::node::chain::marks::Marks;
-use crate::node::chain::marks::is_foreign;
-use crate::node::copies::Copies;
-use crate::node::exclusions::{Excluder, Exclusions};
-use crate::node::{Node, OpenBucket};
+use super::Files;
+use super::exclusions::Excluder;
+use crate::access::Caller;
+use crate::buckets::OpenBuckets;
+use crate::buckets::identity::Backing;
+use crate::buckets::open_bucket::OpenBucket;
+use crate::chain::marks::{Marks, is_foreign};
+use crate::exclusions::Exclusions;
+use crate::ledger_paths::opened_content;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::{self as api, ChangeKind, Difference, EntryState, Finding, ForeignChange, Unread, WirePath};
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError, Purpose};
 use wizefs_ledger::{Content, Entry, EntryNode, Leaf};
 
@@ -33,8 +34,14 @@ pub(super) enum Metadata {
 }
 
 /// Compare what is on the disk with the entry of the ledger, without reading it.
-pub(super) fn compare(node: &Node, bucket: &OpenBucket, fs: &AnyBucket, found: &Found, entry: &Entry) -> Metadata {
-    let has_mode = Copies::of(node).has_mode_on_disk((bucket, fs), found, entry);
+pub(super) fn compare(
+    buckets: &OpenBuckets,
+    bucket: &OpenBucket,
+    fs: &AnyBucket,
+    found: &Found,
+    entry: &Entry,
+) -> Metadata {
+    let has_mode = buckets.has_mode_on_disk((bucket, fs), found, entry);
     let is_same = match (&entry.node, found.kind) {
         (EntryNode::Directory { .. }, FoundKind::Directory) => has_mode,
         (EntryNode::Leaf(leaf), kind) => {
@@ -69,40 +76,40 @@ fn compare_times(bucket: &OpenBucket, fs: &AnyBucket, found: &Found, leaf: &Leaf
 }
 
 /// Only root can read this folder, which is at the top of each ext4.
-pub(in crate::node) const FOLDER_OF_FSCK: &[u8] = b"lost+found";
+pub(super) const FOLDER_OF_FSCK: &[u8] = b"lost+found";
 
-pub(in crate::node) fn is_of_fsck(folder: &BucketPath) -> bool {
+pub fn is_of_fsck(folder: &BucketPath) -> bool {
     folder.as_bytes() == FOLDER_OF_FSCK
 }
 
 /// The foreign changes in one bucket.
-pub(crate) struct Foreign<'n> {
-    node: &'n Node,
+pub struct Foreign<'n> {
+    files: &'n Files,
     bucket: Arc<OpenBucket>,
 }
 
 /// The entries of one folder, without the excluded ones.
 #[derive(Default)]
-pub(in crate::node) struct Compared {
-    pub(in crate::node) folders: Vec<BucketPath>,
+pub(crate) struct Compared {
+    pub(crate) folders: Vec<BucketPath>,
     /// Those that were added, removed or touched.
-    pub(in crate::node) touched: Vec<BucketPath>,
+    pub(crate) touched: Vec<BucketPath>,
 }
 
 impl<'n> Foreign<'n> {
     /// # Errors
-    /// As [`Node::bucket`].
-    pub(crate) fn of(node: &'n Node, name: &BucketName) -> Result<Foreign<'n>> {
-        Ok(Foreign { node, bucket: node.bucket(name)? })
+    /// As [`OpenBuckets::bucket`].
+    pub fn of(files: &'n Files, name: &BucketName) -> Result<Foreign<'n>> {
+        Ok(Foreign { files, bucket: files.buckets.bucket(name)? })
     }
 
     /// Whether programs can reach the files without wizefs.
-    pub(crate) fn is_possible(&self) -> bool {
+    pub fn is_possible(&self) -> bool {
         self.bucket.adopted
     }
 
     /// An archive would have to be listed in its stage, so that is done only if another program has changed it.
-    pub(crate) fn is_worth_comparing(&self) -> bool {
+    pub fn is_worth_comparing(&self) -> bool {
         match self.bucket.fs().as_deref() {
             Ok(AnyBucket::Loopback(_)) => true,
             Ok(AnyBucket::Lz(archive)) => archive.needs_comparison(),
@@ -114,8 +121,8 @@ impl<'n> Foreign<'n> {
     ///
     /// # Errors
     /// The top folder or the ledger cannot be read; the work was interrupted.
-    pub(crate) fn keep_edits(&self) -> Result<bool> {
-        let is_copy = Copies::of(self.node).is_copy(&self.bucket.id)?;
+    pub fn keep_edits(&self) -> Result<bool> {
+        let is_copy = self.files.catalog.is_copy(&self.bucket.id)?;
         let mut touched: Vec<BucketPath> = Vec::new();
         let mut has_failed = false;
 
@@ -131,7 +138,7 @@ impl<'n> Foreign<'n> {
         let fs = self.bucket.fs()?;
         fs.drain()?;
         if let AnyBucket::Lz(archive) = &*fs
-            && !self.node.is_stopping()
+            && !self.files.runner.is_stopping()
         {
             archive.note_compared();
         }
@@ -154,8 +161,8 @@ impl<'n> Foreign<'n> {
             }
         }
         let differs = has_failed || unreadable.is_some() || !findings.is_empty();
-        self.node.add_findings(&self.bucket.name, findings);
-        self.node.note_unreadable_folder(
+        self.files.buckets.add_findings(&self.bucket.name, findings);
+        self.files.buckets.note_unreadable_folder(
             &self.bucket.name,
             unreadable.filter(|folder| self.is_possible() && !is_of_fsck(folder)),
         );
@@ -170,26 +177,26 @@ impl<'n> Foreign<'n> {
             examined => return Ok(examined),
         }
 
-        let marks = Marks::of(&self.node.ledger, &self.bucket.id);
+        let marks = Marks::of(&self.files.ledger, &self.bucket.id);
         match self.entry(path)? {
             Some(entry) if !fs.is_undelivered(path) && marks.is_addition(&entry, &self.bucket.tree_path(path)?)? => {
                 let removed = fs.record_missing(path);
-                self.node.forget_findings(&self.bucket.name, &[path.into()]);
+                self.files.buckets.forget_findings(&self.bucket.name, &[path.into()]);
                 Ok(removed)
             }
             _ => Ok(Ok(())),
         }
     }
 
-    /// As [`Foreign::difference`], but twice the same, because programs may be working.
-    pub(in crate::node) fn lasting_difference(&self, path: &BucketPath) -> Result<Option<Difference>> {
+    /// As `Foreign::difference`, but twice the same, because programs may be working.
+    pub(crate) fn lasting_difference(&self, path: &BucketPath) -> Result<Option<Difference>> {
         let Some(difference) = self.difference(path) else { return Ok(None) };
         self.bucket.fs()?.drain()?;
         Ok(self.difference(path).filter(|again| *again == difference))
     }
 
     /// As [`Foreign::keep_edits`] for one file. Returns false if it has an edit that could not be kept.
-    pub(crate) fn keep_edit(&self, path: &BucketPath) -> Result<bool> {
+    pub fn keep_edit(&self, path: &BucketPath) -> Result<bool> {
         let fs = self.bucket.fs()?;
         if !self.is_possible() || fs.inspect(path)?.is_none() {
             return Ok(true);
@@ -200,7 +207,7 @@ impl<'n> Foreign<'n> {
     }
 
     /// What a backup of the recorded tree lacks of these findings. It rightly has the good content of a damaged file.
-    pub(crate) fn shortfall(&self, findings: &[Finding]) -> Result<Option<String>> {
+    pub fn shortfall(&self, findings: &[Finding]) -> Result<Option<String>> {
         let fs = self.bucket.fs()?;
         let mut unkept = 0;
         let mut removed = 0;
@@ -245,25 +252,25 @@ impl<'n> Foreign<'n> {
         self.is_possible()
             && match entry {
                 Some(entry) if fs.is_damaged(path) => entry.hashed().is_some_and(|(size, _)| size != found.size),
-                Some(entry) => compare(self.node, &self.bucket, fs, found, entry) == Metadata::Changed,
+                Some(entry) => compare(&self.files.buckets, &self.bucket, fs, found, entry) == Metadata::Changed,
                 None => true,
             }
     }
 
-    /// The paths at or below `top` that have a [`Foreign::difference`]. What a program is changing through wizefs has none.
+    /// The paths at or below `top` that have a `Foreign::difference`. What a program is changing through wizefs has none.
     /// `known` are the findings of the last check, which may be outdated.
     ///
     /// # Errors
     /// As [`Foreign::keep_edits`].
-    pub(crate) fn differences(&self, top: &BucketPath, known: &[BucketPath]) -> Result<Vec<BucketPath>> {
-        let is_covered = self.node.mount_request(&self.bucket.name).is_some_and(|request| request.in_place);
-        if !is_covered && Backing::of(self.node, &self.node.conf(&self.bucket.name)?).is_replaced() {
+    pub fn differences(&self, top: &BucketPath, known: &[BucketPath]) -> Result<Vec<BucketPath>> {
+        let is_covered = self.files.buckets.mount_request(&self.bucket.name).is_some_and(|request| request.in_place);
+        if !is_covered && Backing::of(&self.files.buckets, &self.files.catalog.conf(&self.bucket.name)?).is_replaced() {
             return Err(Error::new(Kind::FileMissing, "another folder is at the path of the bucket"));
         }
 
         let mut touched: Vec<BucketPath> = Vec::new();
         let mut found: Vec<BucketPath> = Vec::new();
-        if self.node.kind_at(&self.bucket.name, top)? == Some(FoundKind::Directory) {
+        if self.files.kind_at(&self.bucket.name, top)? == Some(FoundKind::Directory) {
             let unreadable = self.find_touched(top, &mut |path| {
                 touched.push(path.clone());
                 Ok(false)
@@ -274,7 +281,7 @@ impl<'n> Foreign<'n> {
         }
 
         // If the size is the same, only the content shows whether there was an edit.
-        let is_copy = Copies::of(self.node).is_copy(&self.bucket.id)?;
+        let is_copy = self.files.catalog.is_copy(&self.bucket.id)?;
         for path in touched.iter().filter(|_| !is_copy) {
             let size = self.bucket.fs()?.inspect(path)?.map(|found| found.size);
             let has_size =
@@ -292,7 +299,7 @@ impl<'n> Foreign<'n> {
     }
 
     /// Whether a file was changed through wizefs after it had this entry.
-    pub(crate) fn has_changed_since(&self, path: &BucketPath, entry: &Entry) -> Result<bool> {
+    pub fn has_changed_since(&self, path: &BucketPath, entry: &Entry) -> Result<bool> {
         let is_on_its_way = self.bucket.fs().map(|fs| fs.is_pending(path) || fs.is_undelivered(path))?;
         Ok(is_on_its_way || self.entry(path)?.is_none_or(|present| present.hashed() != entry.hashed()))
     }
@@ -303,11 +310,11 @@ impl<'n> Foreign<'n> {
         top: &BucketPath,
         is_wanted: &mut dyn FnMut(&BucketPath) -> Result<bool>,
     ) -> Result<Option<BucketPath>> {
-        Excluder::of(self.node, &self.bucket.name).exclude_other_places(&self.bucket)?;
-        let exclusions = Exclusions::of(self.node, &self.bucket.id)?;
+        Excluder::of(self.files, &self.bucket.name).exclude_other_places(&self.bucket)?;
+        let exclusions = Exclusions::of(&self.files.buckets, &self.bucket.id)?;
         let mut folders = vec![top.clone()];
         let mut unreadable: Option<BucketPath> = None;
-        while let Some(folder) = folders.pop().filter(|_| !self.node.is_stopping()) {
+        while let Some(folder) = folders.pop().filter(|_| !self.files.runner.is_stopping()) {
             let Compared { folders: below, touched } = match self.touched_in(&exclusions, &folder)? {
                 // It must not hide the other folders.
                 Err(error) if !folder.is_root() && error.is_of_one() => {
@@ -329,13 +336,9 @@ impl<'n> Foreign<'n> {
     }
 
     /// The inner error is one of its listing.
-    pub(in crate::node) fn touched_in(
-        &self,
-        exclusions: &Exclusions,
-        folder: &BucketPath,
-    ) -> Result<Result<Compared, FsError>> {
+    pub(crate) fn touched_in(&self, exclusions: &Exclusions, folder: &BucketPath) -> Result<Result<Compared, FsError>> {
         let fs = self.bucket.fs()?;
-        let mut recorded: BTreeMap<_, _> = self.node.recorded_in(&self.bucket, folder)?.into_iter().collect();
+        let mut recorded: BTreeMap<_, _> = self.files.buckets.recorded_in(&self.bucket, folder)?.into_iter().collect();
         let listed = match fs.list(folder) {
             Ok(listed) => listed,
             Err(error) => return Ok(Err(error)),
@@ -348,7 +351,9 @@ impl<'n> Foreign<'n> {
                 continue;
             }
             folders.extend((one.kind == FoundKind::Directory).then(|| one.path.clone()));
-            if entry.is_none_or(|entry| compare(self.node, &self.bucket, &fs, &one, &entry) != Metadata::Unchanged) {
+            if entry.is_none_or(|entry| {
+                compare(&self.files.buckets, &self.bucket, &fs, &one, &entry) != Metadata::Unchanged
+            }) {
                 touched.push(one.path);
             }
         }
@@ -383,19 +388,19 @@ impl<'n> Foreign<'n> {
         let found = fs.inspect(path).ok()?;
         drop(fs);
         // A copy follows the ledger a moment later.
-        let is_behind = is_on_its_way || Copies::of(self.node).is_copy(&self.bucket.id).ok()?;
+        let is_behind = is_on_its_way || self.files.catalog.is_copy(&self.bucket.id).ok()?;
         match (found.as_ref().map(|found| found.kind), self.entry(path).ok()?) {
             (None | Some(FoundKind::Special), None) => None,
             (None, Some(_)) => (!is_behind).then_some(Difference::Missing),
             (Some(FoundKind::Directory), Some(entry)) if entry.is_directory() => {
                 let is_new =
-                    Marks::of(&self.node.ledger, &self.bucket.id).is_new(&entry, &self.bucket.tree_path(path).ok()?);
+                    Marks::of(&self.files.ledger, &self.bucket.id).is_new(&entry, &self.bucket.tree_path(path).ok()?);
                 let on_disk = (&*self.bucket, &*self.bucket.fs().ok()?);
-                let has_mode = Copies::of(self.node).has_mode_on_disk(on_disk, &found?, &entry);
+                let has_mode = self.files.buckets.has_mode_on_disk(on_disk, &found?, &entry);
                 (!is_behind && (!has_mode || is_new.is_ok_and(|is_new| is_new))).then_some(Difference::Foreign)
             }
             (Some(FoundKind::File | FoundKind::Symlink), Some(_)) => {
-                match self.node.list(Caller::node(), &self.bucket.name, path).ok()?.entries.pop()?.state? {
+                match self.files.list(Caller::node(), &self.bucket.name, path).ok()?.entries.pop()?.state? {
                     EntryState::Damaged => Some(Difference::Damaged),
                     EntryState::Foreign => Some(Difference::Foreign),
                     _ => None,
@@ -406,7 +411,7 @@ impl<'n> Foreign<'n> {
     }
 
     /// Refuse a foreign file, because a copy of it would have no mark.
-    pub(crate) fn expect_vouched(&self, path: &BucketPath) -> Result<()> {
+    pub fn expect_vouched(&self, path: &BucketPath) -> Result<()> {
         if !self.entry(path)?.as_ref().is_some_and(is_foreign) {
             return Ok(());
         }
@@ -417,16 +422,16 @@ impl<'n> Foreign<'n> {
     ///
     /// # Errors
     /// [`Kind::Damaged`] names the entry.
-    pub(crate) fn expect_none_missing(&self, folder: &BucketPath) -> Result<()> {
+    pub fn expect_none_missing(&self, folder: &BucketPath) -> Result<()> {
         let (bucket, fs) = (&self.bucket.name, self.bucket.fs()?);
         // A removal through the mount may still be on its way to the ledger.
         fs.drain()?;
-        let recorded = self.node.recorded_in(&self.bucket, folder)?;
+        let recorded = self.files.buckets.recorded_in(&self.bucket, folder)?;
         let found = fs.list(folder)?;
         let names: BTreeSet<&[u8]> =
             found.iter().filter_map(|one| Some(one.path.components().last()?.as_bytes())).collect();
         let missing = recorded.into_iter().filter(|(name, _)| !names.contains(name.as_slice()));
-        let missing = self.included(&Exclusions::of(self.node, &self.bucket.id)?, folder, missing);
+        let missing = self.included(&Exclusions::of(&self.files.buckets, &self.bucket.id)?, folder, missing);
         let Some(path) = missing.first() else { return Ok(()) };
         let text = format!("{bucket}/{path} is recorded, but missing");
         Err(Error::new(Kind::Damaged, text).hint(format!("wizefs verify {bucket}")))
@@ -436,9 +441,9 @@ impl<'n> Foreign<'n> {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn review(&self, findings: Vec<Finding>) -> Result<api::Review> {
+    pub fn review(&self, findings: Vec<Finding>) -> Result<api::Review> {
         // Nobody edits a copy, or an archive that can only be read.
-        let is_fixed = Copies::of(self.node).is_copy(&self.bucket.id)? || self.bucket.fs()?.is_read_only();
+        let is_fixed = self.files.catalog.is_copy(&self.bucket.id)? || self.bucket.fs()?.is_read_only();
         let mut changes = Vec::with_capacity(findings.len());
         for finding in findings {
             let change = if is_fixed { ChangeKind::Damaged } else { self.kind_of(&finding)? };
@@ -459,7 +464,7 @@ impl<'n> Foreign<'n> {
         // What cannot be inspected is damaged.
         let readable = fs.inspect(&path).ok().flatten().filter(|found| found.kind != FoundKind::Unreadable);
         let is_of_content = finding.fields.iter().any(|field| field == "content" || field == "size");
-        let marks = Marks::of(&self.node.ledger, &self.bucket.id);
+        let marks = Marks::of(&self.files.ledger, &self.bucket.id);
         let is_new = match &entry {
             Some(entry) => marks.is_addition(entry, &self.bucket.tree_path(&path)?)?,
             None => true,
@@ -467,7 +472,7 @@ impl<'n> Foreign<'n> {
         let is_edited = || readable.is_some() && (!is_of_content || fs.is_edit(&stored));
         // Nothing else edits an encrypted file behind the mount.
         let is_later_save = match entry.as_ref().zip(readable.as_ref()).filter(|_| self.bucket.keys().is_some()) {
-            Some((entry, found)) => Copies::of(self.node).is_later_save(&self.bucket.id, entry, found.mtime_ns)?,
+            Some((entry, found)) => self.files.buckets.is_later_save(&self.bucket.id, entry, found.mtime_ns)?,
             None => false,
         };
 
@@ -483,14 +488,14 @@ impl<'n> Foreign<'n> {
     }
 
     fn entry(&self, path: &BucketPath) -> Result<Option<Entry>> {
-        Ok(self.node.ledger.entry(&self.bucket.id, &self.bucket.tree_path(path)?)?)
+        Ok(self.files.ledger.entry(&self.bucket.id, &self.bucket.tree_path(path)?)?)
     }
 
     /// Accept the present state of these paths, and seal once. One that fails keeps no other from it.
     ///
     /// # Errors
     /// The bucket was closed, or no block can be sealed.
-    pub(crate) fn accept(&self, mut paths: Vec<WirePath>) -> Result<api::Accepted> {
+    pub fn accept(&self, mut paths: Vec<WirePath>) -> Result<api::Accepted> {
         // What was renamed must leave its old name before it gets the new one, because the table knows it by its inode.
         let is_new =
             |path: &WirePath| bucket_path(&path.bytes()).is_ok_and(|path| matches!(self.entry(&path), Ok(None)));
@@ -503,20 +508,20 @@ impl<'n> Foreign<'n> {
                 Err(error) => left.push(Unread { path, problem: error.message }),
             }
         }
-        self.node.forget_findings(&self.bucket.name, &accepted);
-        self.node.seal_or_keep()?;
+        self.files.buckets.forget_findings(&self.bucket.name, &accepted);
+        self.files.chain.seal_or_keep()?;
         Ok(api::Accepted { v: api::V, ok: left.is_empty(), accepted: accepted.len() as u64, left })
     }
 
     fn is_gone(&self, path: &WirePath) -> bool {
         bucket_path(&path.bytes())
-            .and_then(|path| self.node.kind_at(&self.bucket.name, &path))
+            .and_then(|path| self.files.kind_at(&self.bucket.name, &path))
             .is_ok_and(|kind| kind.is_none())
     }
 
     fn accept_one(&self, given: &WirePath, was_recorded: bool) -> Result<()> {
         let path = bucket_path(&given.bytes())?;
-        match self.node.accept_pending(&self.bucket, &path, AnyBucket::accept_as_foreign) {
+        match self.files.accept_pending(&self.bucket, &path, AnyBucket::accept_as_foreign) {
             // The removal of a folder takes everything in it along.
             Err(error) if error.kind == Kind::FileMissing && was_recorded => Ok(()),
             accepted => accepted.map(drop),
@@ -524,17 +529,17 @@ impl<'n> Foreign<'n> {
     }
 }
 
-impl Node {
+impl Files {
     /// Keep the outside edits of an adopted folder now.
-    pub(crate) fn keep_outside_edits(&self, name: &BucketName) {
+    pub fn keep_outside_edits(&self, name: &BucketName) {
         let keep = || -> Result<()> {
-            if self.conf(name).is_ok_and(|conf| conf.adopted && !conf.importing) {
+            if self.catalog.conf(name).is_ok_and(|conf| conf.adopted && !conf.importing) {
                 let foreign = Foreign::of(self, name)?;
-                if foreign.is_worth_comparing() && !foreign.keep_edits()? && !self.is_comparing(name) {
+                if foreign.is_worth_comparing() && !foreign.keep_edits()? && !self.buckets.is_comparing(name) {
                     // That comparison does not see owners and ACLs. A new mount has requested this scan already.
                     foreign.bucket.fs()?.request_rescan();
                 }
-                self.note_comparing(name, false);
+                self.buckets.note_comparing(name, false);
             }
             Ok(())
         };

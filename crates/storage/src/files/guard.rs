@@ -1,21 +1,21 @@
 //! The guard before each command and route that replaces or removes a file: its bytes are kept, or the client is told.
 
-use super::replaced::Replaced;
-use crate::api::VersionsMode;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path};
-use crate::node::access::Caller;
-use crate::node::chain::marks::Marks;
-use crate::node::versions::{Holds, Versions};
-use crate::node::{Node, OpenBucket};
-use crate::warning::{self, Warning};
+use super::Files;
+use crate::access::Caller;
+use crate::buckets::open_bucket::OpenBucket;
+use crate::buckets::replaced::Replaced;
+use crate::chain::marks::Marks;
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
+use wizefs_api::VersionsMode;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, bucket_path};
+use wizefs_api::warning::{self, Warning};
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose, Verified};
 
 /// What becomes of the bytes of a file that is replaced or removed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub enum Fate {
     /// They are a version, or there are none.
     Kept,
     /// They were not recorded, and could not become a version. This folder has them.
@@ -27,7 +27,7 @@ pub(crate) enum Fate {
 }
 
 impl Fate {
-    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<Warning> {
+    pub fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<Warning> {
         let path = format!("{name}/{path}");
         match self {
             Fate::Kept => None,
@@ -38,11 +38,11 @@ impl Fate {
     }
 }
 
-impl Node {
+impl Files {
     /// Call this before what is at a path is replaced or removed.
     ///
     /// # Errors
-    /// As [`Node::expect_replaceable`]; unrecorded bytes cannot be saved.
+    /// As [`Files::expect_replaceable`]; unrecorded bytes cannot be saved.
     pub(super) fn guard(
         &self,
         caller: &Caller,
@@ -58,8 +58,7 @@ impl Node {
         }
 
         let stored = bucket.stored_path(path)?;
-        let versions = Versions::of(self);
-        let has_versions = versions.mode(&bucket.id) == VersionsMode::On;
+        let has_versions = self.repositories.mode(&bucket.id) == VersionsMode::On;
         let examined = fs.examine(&stored, if has_versions { Purpose::Keep } else { Purpose::Use });
         let is_unrecorded = match fs.has_unrecorded(&stored) {
             // A stray in an encrypted bucket is not saved, because it is not encrypted.
@@ -78,14 +77,15 @@ impl Node {
         if !has_versions && fs.is_undelivered(path) {
             fs.drain()?;
         }
-        let entry = self.leaf(bucket, path)?.map(|(entry, _)| entry);
+        let entry = self.buckets.leaf(bucket, path)?.map(|(entry, _)| entry);
         let is_kept = match entry.as_ref().and_then(|entry| entry.hashed()) {
             _ if !has_versions || is_unrecorded => false,
             // The recorder keeps a save that is on its way, and `status` says if that fails.
             _ if fs.is_pending(path) || fs.is_undelivered(path) => true,
             _ if fs.is_excluded(&stored) => return Ok(Fate::Unversioned),
             Some(content) => {
-                versions.has_intact(&bucket.id, content) || versions.keep_file(&bucket.id, (fs, &stored), content)
+                self.repositories.has_intact(&bucket.id, content)
+                    || self.repositories.keep_file(&bucket.id, (fs, &stored), content)
             }
             None => false,
         };
@@ -102,7 +102,7 @@ impl Node {
     /// For a client that cannot get a warning, such as one of WebDAV or gRPC, a loss becomes a problem.
     pub(super) fn report_fate(&self, name: &BucketName, path: &BucketPath, fate: &Fate) {
         if *fate == Fate::Gone
-            && let Err(error) = self.note_lost(name, &[format!("{name}/{path}")])
+            && let Err(error) = self.buckets.note_lost(name, &[format!("{name}/{path}")])
         {
             // The change is done, so it must not fail.
             tracing::error!(bucket = %name, %error, "cannot note that a content is lost");
@@ -112,18 +112,18 @@ impl Node {
     /// Guard the files of adopted folders among these absolute paths, which a command is about to replace. Returns the warnings.
     ///
     /// # Errors
-    /// As [`Node::guard`]; the bucket of a path cannot be opened.
-    pub(crate) fn guard_local_files(&self, caller: &Caller, files: &[PathBuf]) -> Result<Vec<Warning>> {
+    /// As `Files::guard`; the bucket of a path cannot be opened.
+    pub fn guard_local_files(&self, caller: &Caller, files: &[PathBuf]) -> Result<Vec<Warning>> {
         let mut warnings: Vec<Warning> = Vec::new();
 
-        for name in self.bucket_names() {
+        for name in self.catalog.bucket_names() {
             // A bucket without its settings cannot keep anything, which is a problem of its own.
-            let Some(conf) = self.conf(&name).ok().filter(|conf| conf.adopted) else { continue };
+            let Some(conf) = self.catalog.conf(&name).ok().filter(|conf| conf.adopted) else { continue };
 
             for file in files {
                 let Ok(below) = file.strip_prefix(&conf.originpath) else { continue };
                 let path = bucket_path(below.as_os_str().as_bytes())?;
-                let bucket = self.bucket(&name)?;
+                let bucket = self.buckets.bucket(&name)?;
                 let fate = self.guard(caller, &bucket, &*bucket.fs()?, &path)?;
                 warnings.extend(fate.warning(&name, &path));
             }
@@ -132,7 +132,7 @@ impl Node {
     }
 
     fn save_unrecorded(&self, name: &BucketName, fs: &AnyBucket, stored: &BucketPath) -> Result<Fate> {
-        let replaced = Replaced::new(self, name)?;
+        let replaced = Replaced::new(&self.buckets, name)?;
         replaced.save(&fs.stored(), stored).map_err(|error| {
             let message = format!("nothing was changed, because bytes from outside wizefs would be lost: {error}");
             Error { message, ..error }.hint("to give them up, accept the file first, or remove it in the mount")
@@ -144,20 +144,19 @@ impl Node {
     }
 
     /// Refuse to let anybody but the owner replace or remove a file that should have a version, and has none.
-    pub(crate) fn expect_replaceable(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
+    pub fn expect_replaceable(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<()> {
         if caller.is_owner() {
             return Ok(());
         }
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let found = bucket.fs()?.inspect(path)?;
         if found.is_none_or(|found| found.kind != FoundKind::File || found.size == 0) {
             return Ok(());
         }
 
-        let versions = Versions::of(self);
-        if versions.mode(&bucket.id) != VersionsMode::On {
+        if self.repositories.mode(&bucket.id) != VersionsMode::On {
             // The owner has chosen to keep no old contents.
-            return Holds::of(self).refuse(&bucket.id);
+            return self.holds.refuse(&bucket.id);
         }
 
         if self.has_version(&bucket, path)? {
@@ -174,7 +173,7 @@ impl Node {
         if !super::establish(&fs, path)? {
             return Err(super::being_written(&bucket.name, path));
         }
-        let Some((size, blake3)) = self.leaf(bucket, path)?.and_then(|(entry, _)| entry.hashed()) else {
+        let Some((size, blake3)) = self.buckets.leaf(bucket, path)?.and_then(|(entry, _)| entry.hashed()) else {
             // Another client may have just removed it.
             return Ok(fs.inspect(path)?.is_none());
         };
@@ -187,8 +186,7 @@ impl Node {
             return Ok(false);
         }
 
-        let versions = Versions::of(self);
-        Ok(versions.open(&bucket.id, size, &blake3).is_ok_and(is_intact)
-            || versions.keep_file(&bucket.id, (&*bucket.fs()?, &bucket.stored_path(path)?), (size, blake3)))
+        Ok(self.repositories.open(&bucket.id, size, &blake3).is_ok_and(is_intact)
+            || self.repositories.keep_file(&bucket.id, (&*bucket.fs()?, &bucket.stored_path(path)?), (size, blake3)))
     }
 }

@@ -1,34 +1,28 @@
 //! Protects the work of colleagues from a deletion or a replacement that a user has decided on a moment ago.
 
-use crate::api::now_us;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
-use wizefs_fs::FsError;
-use wizefs_fs::{BucketPath, Found};
+use super::Files;
+use crate::access::Caller;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::now_us;
+use wizefs_fs::{BucketPath, Found, FsError};
 
 /// Whether a client has locked a path, or anything below it.
 pub(crate) type IsLocked<'a> = &'a dyn Fn(&BucketPath) -> bool;
 
-pub(crate) struct InUse<'a> {
-    node: &'a Node,
+pub struct InUse<'a> {
+    files: &'a Files,
     name: &'a BucketName,
     is_locked: IsLocked<'a>,
     decided_us: u64,
     open_for_writing: Vec<BucketPath>,
 }
 
-impl Node {
+impl Files {
     /// For a decision at `seen_ms`, by the clock of this node.
-    pub(crate) fn in_use<'a>(
-        &'a self,
-        name: &'a BucketName,
-        seen_ms: u64,
-        is_locked: IsLocked<'a>,
-    ) -> Result<InUse<'a>> {
+    pub fn in_use<'a>(&'a self, name: &'a BucketName, seen_ms: u64, is_locked: IsLocked<'a>) -> Result<InUse<'a>> {
         let decided_us = seen_ms.saturating_add(1).saturating_mul(1000);
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
 
         // The kernel reports a close a moment later.
@@ -36,11 +30,11 @@ impl Node {
             fs.record()?;
         }
         let open_for_writing = fs.stored().written()?.iter().map(|path| bucket.opened_path(path)).collect();
-        Ok(InUse { node: self, name, is_locked, decided_us, open_for_writing })
+        Ok(InUse { files: self, name, is_locked, decided_us, open_for_writing })
     }
 
     /// Refuse a path unless its first `depth` folders exist. A put would create them with other permissions.
-    pub(crate) fn expect_folders(&self, name: &BucketName, path: &BucketPath, depth: usize) -> Result<()> {
+    pub fn expect_folders(&self, name: &BucketName, path: &BucketPath, depth: usize) -> Result<()> {
         let mut folder = BucketPath::ROOT;
         for part in path.components().take(depth) {
             folder = folder.join(part).map_err(FsError::from)?;
@@ -76,7 +70,7 @@ impl InUse<'_> {
     fn expect_no_newcomer(&self, found: &Found) -> Result<()> {
         const RECORDING_DELAY_US: i64 = 10_000_000;
 
-        let recorded = self.node.entry_at(Caller::node(), self.name, &found.path)?.recorded;
+        let recorded = self.files.entry_at(Caller::node(), self.name, &found.path)?.recorded;
         let Some(Ok(time)) = recorded.map(|time| time.parse::<jiff::Timestamp>()) else { return Ok(()) };
         let is_backdated = found.mtime_ns / 1000 < time.as_microsecond() - RECORDING_DELAY_US;
         if is_backdated && self.is_after_decision(time.as_microsecond()) {
@@ -94,9 +88,9 @@ impl InUse<'_> {
     }
 
     /// Refuse to replace or delete what is at a path, if somebody else is working on it.
-    pub(crate) fn expect_free(&self, path: &BucketPath) -> Result<()> {
+    pub fn expect_free(&self, path: &BucketPath) -> Result<()> {
         self.expect_unlocked(path)?;
-        let Some(found) = self.node.bucket(self.name)?.fs()?.inspect(path)? else { return Ok(()) };
+        let Some(found) = self.files.buckets.bucket(self.name)?.fs()?.inspect(path)? else { return Ok(()) };
         self.expect_untouched(&found)?;
         self.expect_no_newcomer(&found)
     }

@@ -1,17 +1,16 @@
 //! What is in a folder of a bucket, and what the ledger says of it.
 
-use super::existing;
 use super::foreign::{Metadata, compare};
 use super::order::Order;
-use crate::api::{self, EntryState};
-use crate::error::Result;
-use crate::name::{BucketName, folded};
-use crate::node::access::{Action, Caller};
-use crate::node::buckets::findings::Verdicts;
-use crate::node::copies::Copies;
-use crate::node::{Node, OpenBucket};
+use super::{Files, existing};
+use crate::access::{Action, Caller};
+use crate::buckets::findings::Verdicts;
+use crate::buckets::open_bucket::OpenBucket;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::error::Result;
+use wizefs_api::name::{BucketName, folded};
+use wizefs_api::{self as api, EntryState};
 use wizefs_fs::listing::Part;
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind};
 use wizefs_ledger::{Cause, Entry, EntryNode};
@@ -22,32 +21,32 @@ const FEW: usize = 1000;
 /// Which entries of a folder are wanted.
 #[derive(Debug, Clone, Default, serde::Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub(crate) struct ListQuery {
+pub struct ListQuery {
     /// Leave out this many at the beginning.
-    pub(crate) skip: usize,
+    pub skip: usize,
     /// At most so many.
-    pub(crate) n: Option<usize>,
+    pub n: Option<usize>,
     /// Only names that contain this text, in capitals or not.
-    pub(crate) name: String,
+    pub name: String,
 }
 
 impl ListQuery {
-    pub(in crate::node) fn wants(&self, name: &OsStr) -> bool {
+    pub(crate) fn wants(&self, name: &OsStr) -> bool {
         self.name.is_empty() || folded(&name.to_string_lossy()).contains(&folded(&self.name))
     }
 }
 
-impl Node {
+impl Files {
     /// List the directory at `path`. If it is not a directory, return its own entry.
     ///
     /// # Errors
-    /// [`BucketUnknown`](crate::error::Kind::BucketUnknown), [`FileMissing`](crate::error::Kind::FileMissing).
-    pub(crate) fn list(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
+    /// [`BucketUnknown`](wizefs_api::error::Kind::BucketUnknown), [`FileMissing`](wizefs_api::error::Kind::FileMissing).
+    pub fn list(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<api::Entries> {
         self.list_ordered(caller, name, path, &ListQuery::default(), Order::default())
     }
 
-    /// As [`Node::list`], only the entries that are wanted, in an order for people.
-    pub(crate) fn list_ordered(
+    /// As [`Files::list`], only the entries that are wanted, in an order for people.
+    pub fn list_ordered(
         &self,
         caller: &Caller,
         name: &BucketName,
@@ -55,7 +54,7 @@ impl Node {
         query: &ListQuery,
         order: Order,
     ) -> Result<api::Entries> {
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         bucket.check_access(caller, &fs, path, Action::Look)?;
         let found = if path.is_root() { None } else { Some(existing(&fs, name, path)?) };
@@ -69,16 +68,19 @@ impl Node {
         };
         if found.iter().any(|found| fs.is_undelivered(&found.path)) {
             // An entry that is still not recorded is listed as pending.
-            drop(self.wait_for_queued(Some((name, path))));
+            drop(self.buckets.wait_for_queued(Some((name, path))));
         }
 
         // A page of a large folder needs few entries of the ledger.
-        let recorded =
-            if found.len() <= FEW { self.recorded_of(&bucket, &found)? } else { self.recorded_in(&bucket, path)? };
+        let recorded = if found.len() <= FEW {
+            self.recorded_of(&bucket, &found)?
+        } else {
+            self.buckets.recorded_in(&bucket, path)?
+        };
         let mut entries = found.iter().map(|found| self.entry(found, &recorded)).collect::<Result<Vec<_>>>()?;
-        let (last, _) = self.last_check(name);
+        let (last, _) = self.buckets.last_check(name);
         let verdicts = Verdicts::of(&last);
-        let is_copy = Copies::of(self).is_copy(&bucket.id)?;
+        let is_copy = self.catalog.is_copy(&bucket.id)?;
         for (entry, found) in entries.iter_mut().zip(&found) {
             if matches!(found.kind, FoundKind::File | FoundKind::Symlink) {
                 let (checked, ranges) = verdicts.state(entry);
@@ -108,7 +110,7 @@ impl Node {
     pub(super) fn entry(&self, found: &Found, recorded: &[(Vec<u8>, Entry)]) -> Result<api::Entry> {
         let known = entry_of(found, recorded);
         let logged = match known {
-            Some(entry) => self.logged(&entry.content_txid())?,
+            Some(entry) => self.chain.logged(&entry.content_txid())?,
             None => None,
         };
         let (blake3, sha256) = match known.map(|entry| &entry.node) {
@@ -133,13 +135,6 @@ impl Node {
     }
 }
 
-impl api::Entry {
-    /// Remove the hashes, from which a short content can be guessed.
-    pub(in crate::node) fn hide_content(&mut self) {
-        (self.blake3, self.sha256) = (None, None);
-    }
-}
-
 fn entry_of<'a>(found: &Found, recorded: &'a [(Vec<u8>, Entry)]) -> Option<&'a Entry> {
     let name = name_of(found).as_bytes();
     recorded.binary_search_by(|(other, _)| other.as_slice().cmp(name)).ok().map(|at| &recorded[at].1)
@@ -147,14 +142,14 @@ fn entry_of<'a>(found: &Found, recorded: &'a [(Vec<u8>, Entry)]) -> Option<&'a E
 
 /// The state of a file now, of which the last check says `checked`. It matches only as long as nothing has touched it.
 fn present_state(
-    (node, bucket, fs): (&Node, &OpenBucket, &AnyBucket),
+    (files, bucket, fs): (&Files, &OpenBucket, &AnyBucket),
     found: &Found,
     entry: Option<&Entry>,
     checked: EntryState,
     is_copy: bool,
 ) -> EntryState {
     let leaf = entry.and_then(Entry::leaf);
-    let metadata = entry.map_or(Metadata::Changed, |entry| compare(node, bucket, fs, found, entry));
+    let metadata = entry.map_or(Metadata::Changed, |entry| compare(&files.buckets, bucket, fs, found, entry));
     let is_open = leaf.and_then(|leaf| leaf.content.file()).is_some_and(|(_, blake3)| blake3.is_none());
     let is_open = is_open
         || (leaf.is_some_and(|leaf| leaf.evidence == wizefs_ledger::Evidence::Stat) && fs.is_pending(&found.path));

@@ -1,16 +1,16 @@
 //! The order in which people expect the entries of a folder: folders first, and `a2` before `a10`.
 
 use super::listing::name_of;
-use crate::name::folded;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::name::folded;
 use wizefs_fs::listing::Part;
 use wizefs_fs::{AnyBucket, BucketPath, Found, FoundKind, FsError};
 
 /// What decides the order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Column {
+pub enum Column {
     Name,
     Size,
     Modified,
@@ -19,16 +19,16 @@ pub(crate) enum Column {
 /// How a listing is sorted.
 #[derive(Debug, Clone, Copy, Default, serde::Deserialize, utoipa::IntoParams)]
 #[serde(default)]
-pub(crate) struct Order {
+pub struct Order {
     /// Folders first, and then by this. Numbers in names count by their value. The default is by the bytes of the names.
     #[param(inline)]
-    pub(crate) sort: Option<Column>,
+    pub sort: Option<Column>,
     /// With `sort`: the other way round, but folders still first.
-    pub(crate) reverse: bool,
+    pub reverse: bool,
 }
 
 /// The place of an entry: whether it is no folder, its size or time, and its name.
-pub(in crate::node) type Key = (bool, i128, Vec<u8>);
+pub(crate) type Key = (bool, i128, Vec<u8>);
 
 /// Bytes that compare as people compare names. A number becomes its length and its digits.
 fn natural(name: &OsStr) -> Vec<u8> {
@@ -47,7 +47,7 @@ fn natural(name: &OsStr) -> Vec<u8> {
 }
 
 impl Order {
-    pub(in crate::node) fn key(self, name: &OsStr, is_folder: bool, (size, mtime_ns): (u64, i64)) -> Key {
+    pub(crate) fn key(self, name: &OsStr, is_folder: bool, (size, mtime_ns): (u64, i64)) -> Key {
         let value = match self.sort {
             Some(Column::Size) if !is_folder => size.into(),
             Some(Column::Modified) => mtime_ns.into(),
@@ -57,7 +57,7 @@ impl Order {
     }
 
     /// Sort entries with their keys.
-    pub(in crate::node) fn arrange<T>(self, all: &mut [(Key, T)]) {
+    pub(crate) fn arrange<T>(self, all: &mut [(Key, T)]) {
         all.sort_unstable_by(|(a, _), (b, _)| {
             a.0.cmp(&b.0).then_with(|| if self.reverse { b.cmp(a) } else { a.cmp(b) })
         });

@@ -1,14 +1,13 @@
 //! Finds the ledger's record of a present file, and opens its content for a reader.
 
-use super::{being_written, establish, existing, status_of};
-use crate::api::{self, TxStatus};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
-use crate::node::access::{Action, Caller, Disk, denied};
-use crate::node::chain::marks::Marks;
-use crate::node::health::check_times::CheckTimes;
-use crate::node::{Node, OpenBucket};
+use super::{Files, being_written, establish, existing, status_of};
+use crate::access::{Action, Caller, Disk, denied};
+use crate::buckets::open_bucket::OpenBucket;
+use crate::chain::marks::Marks;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
+use wizefs_api::{self as api, TxStatus};
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, FsError, Mark, Metadata, PIECE_BYTES, Verified};
 use wizefs_ledger::Leaf;
 
@@ -21,26 +20,26 @@ pub(super) enum OutsideEdit {
 
 /// The ledger's record of an existing file.
 #[derive(Debug)]
-pub(crate) struct Recorded {
+pub struct Recorded {
     /// The record as clients get it.
-    pub(crate) stored: api::Stored,
+    pub stored: api::Stored,
     /// Permission bits.
-    pub(crate) mode: u32,
+    pub mode: u32,
     /// The user and the group.
     owner: (u32, u32),
     /// When the content was last changed, in nanoseconds since 1970.
-    pub(crate) mtime_ns: i64,
+    pub mtime_ns: i64,
     /// Bytes of the stored file, which is larger than its content if it is encrypted.
     recorded_size: u64,
     /// BLAKE3 of the stored file.
-    pub(crate) blake3: [u8; 32],
+    pub blake3: [u8; 32],
     /// The revision of the ledger before the record was read.
     revision: u64,
 }
 
 impl Recorded {
     /// The record of a leaf whose stored file has this size and BLAKE3.
-    pub(in crate::node) fn of(
+    pub(crate) fn of(
         stored: api::Stored,
         leaf: &Leaf,
         (recorded_size, blake3): (u64, [u8; 32]),
@@ -58,7 +57,7 @@ impl Recorded {
     }
 
     /// Its entity tag.
-    pub(crate) fn tag(&self) -> String {
+    pub fn tag(&self) -> String {
         format!("\"{}\"", self.stored.blake3)
     }
 }
@@ -68,22 +67,22 @@ const DOUBTS: usize = 3;
 /// How often a file that other programs keep creating and removing is checked before the node gives up.
 const LOOKS: usize = 100;
 
-impl Node {
+impl Files {
     /// Return the ledger's record of the file at `path`.
     ///
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::NotAFile`], [`Kind::Busy`] while it is being written, [`Kind::Damaged`] if it is foreign.
-    pub(crate) fn recorded(&self, name: &BucketName, path: &BucketPath) -> Result<Recorded> {
+    pub fn recorded(&self, name: &BucketName, path: &BucketPath) -> Result<Recorded> {
         self.find_record(name, path, OutsideEdit::Refuse)
     }
 
-    /// As [`Node::get`], but also for an outside edit, because the caller passes its mark on.
-    pub(crate) fn get_marked(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
+    /// As [`Files::get`], but also for an outside edit, because the caller passes its mark on.
+    pub fn get_marked(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
         self.open_recorded(name, path, self.find_record(name, path, OutsideEdit::Allow)?, true)
     }
 
     fn find_record(&self, name: &BucketName, path: &BucketPath, edit: OutsideEdit) -> Result<Recorded> {
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let fs = bucket.fs()?;
         let (mut doubts, mut looks) = (0, 0);
         let recorded = loop {
@@ -126,7 +125,7 @@ impl Node {
             let error = Error::new(Kind::Damaged, format!("{name}/{path} {what}: it did not come through wizefs"));
             error.hint(format!("if it is right, sign it: wizefs accept {}", pasted(format!("{name}/{path}"))))
         };
-        let (entry, leaf) = self.leaf(bucket, path)?.ok_or_else(|| foreign("is not in the ledger"))?;
+        let (entry, leaf) = self.buckets.leaf(bucket, path)?.ok_or_else(|| foreign("is not in the ledger"))?;
         // The mount of an encrypted bucket does not open it either.
         if bucket.keys.is_some() && leaf.cause == wizefs_ledger::Cause::Foreign {
             return Err(foreign("is not accepted"));
@@ -145,7 +144,7 @@ impl Node {
         let Some((recorded_size, Some(blake3))) = leaf.content.file() else {
             return Err(being_written(name, path));
         };
-        let logged = self.logged(&entry.content_txid())?;
+        let logged = self.chain.logged(&entry.content_txid())?;
         let stored = api::Stored {
             v: api::V,
             txid: Some(entry.content_txid().to_string()),
@@ -161,20 +160,20 @@ impl Node {
         Ok(Recorded::of(stored, &leaf, (recorded_size, blake3), revision))
     }
 
-    /// Open the content of a file that [`Node::recorded`] has returned. The content is compared with the ledger while it is read;
+    /// Open the content of a file that [`Files::recorded`] has returned. The content is compared with the ledger while it is read;
     /// with `check_first`, all of it is compared before this returns. If the file was replaced since, this returns the new
     /// content and its record.
     ///
     /// # Errors
-    /// As [`Node::recorded`]; [`Kind::Damaged`] if the content differs from the ledger.
-    pub(crate) fn open_recorded(
+    /// As [`Files::recorded`]; [`Kind::Damaged`] if the content differs from the ledger.
+    pub fn open_recorded(
         &self,
         name: &BucketName,
         path: &BucketPath,
         mut recorded: Recorded,
         check_first: bool,
     ) -> Result<(Recorded, Verified)> {
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let mut doubts = 0;
         loop {
             let (fs, size, hash) = (bucket.fs()?, recorded.recorded_size, &recorded.blake3);
@@ -201,7 +200,7 @@ impl Node {
             // A file that is replaced again and again can differ several times. It only counts if the record is still the same.
             doubts += usize::from(now.stored.txid == recorded.stored.txid);
             if doubts == DOUBTS {
-                CheckTimes::of(self).note_damage(name, Some(path));
+                self.check_times.note_damage(name, Some(path));
                 let text = format!("{name}/{path} differs from the ledger");
                 let hint = format!("wizefs verify {}", pasted(format!("{name}/{path}")));
                 return Err(Error::new(Kind::Damaged, text).hint(hint));
@@ -213,46 +212,35 @@ impl Node {
     /// Open the file at `path`. Every byte is compared with the ledger before this returns, and again while it is read.
     ///
     /// # Errors
-    /// As [`Node::open_recorded`].
-    pub(crate) fn get(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
+    /// As [`Files::open_recorded`].
+    pub fn get(&self, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
         let recorded = self.recorded(name, path)?;
         self.open_recorded(name, path, recorded, true)
     }
 
-    /// As [`Node::get`], if the caller may read the file.
-    pub(crate) fn get_for(
-        &self,
-        caller: &Caller,
-        name: &BucketName,
-        path: &BucketPath,
-    ) -> Result<(Recorded, Verified)> {
+    /// As [`Files::get`], if the caller may read the file.
+    pub fn get_for(&self, caller: &Caller, name: &BucketName, path: &BucketPath) -> Result<(Recorded, Verified)> {
         self.open_for(caller, name, path, true)
     }
 
-    /// As [`Node::get_for`]. Without `check_first`, the content is compared only while it is read.
-    pub(crate) fn open_for(
+    /// As [`Files::get_for`]. Without `check_first`, the content is compared only while it is read.
+    pub fn open_for(
         &self,
         caller: &Caller,
         name: &BucketName,
         path: &BucketPath,
         check_first: bool,
     ) -> Result<(Recorded, Verified)> {
-        self.check_access(caller, name, path, Action::Read)?;
+        self.access.check_access(caller, name, path, Action::Read)?;
         let (recorded, content) = self.open_recorded(name, path, self.recorded(name, path)?, check_first)?;
         self.check_opened(caller, name, path, &recorded).map(|()| (recorded, content))
     }
 
     /// Refuse a file that was opened for a caller who may not read it. A program may have moved it to the path since the first check,
     /// and away again, so its recorded owner and mode must admit the caller too.
-    pub(crate) fn check_opened(
-        &self,
-        caller: &Caller,
-        name: &BucketName,
-        path: &BucketPath,
-        opened: &Recorded,
-    ) -> Result<()> {
+    pub fn check_opened(&self, caller: &Caller, name: &BucketName, path: &BucketPath, opened: &Recorded) -> Result<()> {
         let Some(who) = caller.credentials()? else { return Ok(()) };
-        let bucket = self.bucket(name)?;
+        let bucket = self.buckets.bucket(name)?;
         let mut way = Disk::of(&*bucket.fs()?).way(&bucket.stored_path(path)?)?;
         let is_allowed_now = way.allows(who, Action::Read);
 
@@ -264,16 +252,16 @@ impl Node {
         if is_allowed_now && way.allows(who, Action::Read) { Ok(()) } else { Err(denied(name, path)) }
     }
 
-    /// Like [`Node::get`], but only for a small file of an open bucket that is final, matches its record, and is not being
+    /// Like [`Files::get`], but only for a small file of an open bucket that is final, matches its record, and is not being
     /// changed. Otherwise returns `None`, which is not an error. Waits only for the disk. The ledger is not asked if it has not
     /// changed since `known` was read.
-    pub(crate) fn get_at_once(
+    pub fn get_at_once(
         &self,
         name: &BucketName,
         path: &BucketPath,
         known: &Arc<Recorded>,
     ) -> Option<(Arc<Recorded>, Verified)> {
-        let bucket = self.open.lock().get(name).cloned()?;
+        let bucket = self.buckets.open.lock().get(name).cloned()?;
         bucket.is_used();
         let fs = bucket.fs_at_once()?;
         let file = fs.open_settled(path, PIECE_BYTES).ok()??;

@@ -1,9 +1,10 @@
 //! `sync`: makes the changes of programs final.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
+use super::Files;
+use crate::buckets::snapshots::is_changed_here;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::BucketPath;
 
 /// Files that a barrier recorded by their size, as `ORIGIN/PATH`.
@@ -13,33 +14,24 @@ struct Unhashed {
     hashing: Vec<String>,
 }
 
-impl api::Synced {
-    /// Fail with [`Kind::Busy`] if files are still being written or hashed.
-    pub(crate) fn check_complete(&self) -> Result<()> {
-        for (what, files) in [("written", &self.open_writers), ("hashed", &self.hashing)] {
-            if !files.is_empty() {
-                return Err(Error::new(Kind::Busy, format!("still being {what}: {}", files.join(", "))));
-            }
-        }
-        Ok(())
-    }
-}
-
-impl Node {
+impl Files {
     /// Make everything final that programs did in one bucket, or in all, except for files that are still being written. If one
     /// bucket fails, the others are synced nevertheless.
     ///
     /// # Errors
     /// If `strict`, [`Kind::Busy`] names those files; [`Kind::BucketUnknown`]; [`Kind::Passphrase`] for a locked bucket, but only
     /// if a killed node left changes in it; the first failure of a bucket.
-    pub(crate) fn sync(&self, name: Option<&BucketName>, strict: bool) -> Result<api::Synced> {
+    pub fn sync(&self, name: Option<&BucketName>, strict: bool) -> Result<api::Synced> {
         let (mut unhashed, mut failed) = (Unhashed::default(), None);
         match name {
             Some(name) => self.sync_bucket(name, &mut unhashed)?,
             // Buckets that are not open may have changes that a killed node left.
             None => {
-                for name in
-                    self.bucket_names().into_iter().filter(|name| !self.is_closed_cleanly(name).unwrap_or(false))
+                for name in self
+                    .catalog
+                    .bucket_names()
+                    .into_iter()
+                    .filter(|name| !self.buckets.is_closed_cleanly(name).unwrap_or(false))
                 {
                     match self.sync_bucket(&name, &mut unhashed) {
                         Ok(()) => {}
@@ -58,16 +50,16 @@ impl Node {
         if strict { synced.check_complete().map(|()| synced) } else { Ok(synced) }
     }
 
-    /// As [`Node::sync`], only for the finished saves at or below a path. This starts no snapshot.
-    pub(in crate::node) fn sync_path(&self, name: &BucketName, path: &wizefs_fs::BucketPath) -> Result<()> {
-        self.bucket(name)?.fs()?.record_file(path)?;
+    /// As [`Files::sync`], only for the finished saves at or below a path. This starts no snapshot.
+    pub(crate) fn sync_path(&self, name: &BucketName, path: &wizefs_fs::BucketPath) -> Result<()> {
+        self.buckets.bucket(name)?.fs()?.record_file(path)?;
         self.seal_changes(Some(name))
     }
 
     /// Make the pending changes final. Those of this bucket, or of any, must not come too late.
     fn seal_changes(&self, name: Option<&BucketName>) -> Result<()> {
         let pending = self.ledger.pending_changes(self.ledger.pending().next);
-        self.seal()?;
+        self.chain.seal()?;
         for (id, _) in pending {
             if let Some(taken) = self.taken_over(&id)?.filter(|it| name.is_none_or(|name| name.as_str() == it)) {
                 let text =
@@ -80,15 +72,15 @@ impl Node {
     }
 
     /// Record the last changes of a bucket, and leave them pending. Returns the files that are still being written.
-    pub(in crate::node) fn sync_unsealed(&self, name: &BucketName) -> Result<Vec<String>> {
+    pub(crate) fn sync_unsealed(&self, name: &BucketName) -> Result<Vec<String>> {
         let mut unhashed = Unhashed::default();
         self.sync_bucket(name, &mut unhashed).map(|()| unhashed.open_writers)
     }
 
     /// Sync a bucket, and add the files that are still being written or hashed.
     fn sync_bucket(&self, name: &BucketName, unhashed: &mut Unhashed) -> Result<()> {
-        let bucket = match self.bucket(name) {
-            Err(error) if error.kind == Kind::Passphrase && !self.has_unrecorded(name)? => return Ok(()),
+        let bucket = match self.buckets.bucket(name) {
+            Err(error) if error.kind == Kind::Passphrase && !self.buckets.has_unrecorded(name)? => return Ok(()),
             Err(error) if error.kind == Kind::Passphrase => {
                 let text = format!("{name} is locked, and may have changes that a killed node has not recorded");
                 let hint = format!("wizefs mount {name}; wizefs unmount {name}");
@@ -96,7 +88,7 @@ impl Node {
             }
             bucket => bucket?,
         };
-        if self.is_comparing(name) {
+        if self.buckets.is_comparing(name) {
             self.keep_outside_edits(name);
         }
         let Ok(fs) = bucket.fs() else {
@@ -109,4 +101,13 @@ impl Node {
         unhashed.hashing.extend(report.hashing.iter().map(named));
         Ok(())
     }
+}
+
+/// Take a snapshot whose manifest reuses no earlier page, and make it final.
+pub fn replace_manifest(files: &Files, name: &BucketName) -> Result<()> {
+    if is_changed_here(&files.catalog, &files.catalog.conf(name)?)? {
+        files.buckets.bucket(name)?.fs()?.request_full_snapshot();
+        files.sync(Some(name), false)?;
+    }
+    Ok(())
 }

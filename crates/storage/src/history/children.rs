@@ -1,12 +1,11 @@
 //! The entries of a folder at a moment, with the names that their owner knows.
 
 use super::PastTree;
-use crate::error::{Error, Result};
-use crate::node::Node;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::cipher::{BucketKeys, SealedName, is_carrier};
-use wizefs_ledger::Entry;
 use wizefs_ledger::chain::Named;
 use wizefs_ledger::state::DirectoryId;
+use wizefs_ledger::{Entry, Ledger};
 
 /// How many entries are read at once.
 const PAGE: usize = 1024;
@@ -22,7 +21,7 @@ pub(super) struct Child {
 /// Reads the entries of a folder, sorted by name. Those of an encrypted folder are read all at once, because the ledger has them in
 /// another order. Names that the key does not open are left out, as in the mount.
 pub(super) struct Children<'a> {
-    node: &'a Node,
+    ledger: &'a Ledger,
     tree: &'a PastTree,
     /// The folder, and the name at which the next page begins. `None` after the last page.
     rest: Option<(DirectoryId, Vec<u8>)>,
@@ -32,8 +31,8 @@ pub(super) struct Children<'a> {
 
 impl<'a> Children<'a> {
     /// Without a folder, there are no entries.
-    pub(super) fn of(node: &'a Node, tree: &'a PastTree, folder: Option<DirectoryId>) -> Children<'a> {
-        Children { node, tree, rest: folder.map(|folder| (folder, Vec::new())), page: Vec::new() }
+    pub(super) fn of(ledger: &'a Ledger, tree: &'a PastTree, folder: Option<DirectoryId>) -> Children<'a> {
+        Children { ledger, tree, rest: folder.map(|folder| (folder, Vec::new())), page: Vec::new() }
     }
 
     pub(super) fn next(&mut self) -> Result<Option<Child>> {
@@ -58,7 +57,7 @@ impl<'a> Children<'a> {
         };
         while self.rest.is_some() {
             for (stored_name, entry) in self.stored_page()? {
-                let child = self.tree.opened_child(self.node, keys, self.tree.end, (stored_name, entry))?;
+                let child = self.tree.opened_child(self.ledger, keys, self.tree.end, (stored_name, entry))?;
                 self.page.extend(child);
             }
         }
@@ -68,7 +67,7 @@ impl<'a> Children<'a> {
 
     fn stored_page(&mut self) -> Result<Vec<Named>> {
         let Some((folder, from)) = self.rest.take() else { return Ok(Vec::new()) };
-        let page = self.tree.past.children(&self.node.ledger, self.tree.end, &folder, &from, PAGE);
+        let page = self.tree.past.children(self.ledger, self.tree.end, &folder, &from, PAGE);
         let page = page?;
         // No name has the byte 0, so this is the first possible name after the last one.
         self.rest = page.get(PAGE - 1).map(|(last, _)| (folder, [last.as_slice(), &[1]].concat()));
@@ -78,8 +77,8 @@ impl<'a> Children<'a> {
 
 impl PastTree {
     /// The entry of a folder that has this name.
-    pub(super) fn child(&self, node: &Node, folder: &DirectoryId, name: &[u8]) -> Result<Option<Child>> {
-        let stored = |folder, name: &[u8]| self.past.child(&node.ledger, self.end, &folder, name).map_err(Error::from);
+    pub(super) fn child(&self, ledger: &Ledger, folder: &DirectoryId, name: &[u8]) -> Result<Option<Child>> {
+        let stored = |folder, name: &[u8]| self.past.child(ledger, self.end, &folder, name).map_err(Error::from);
         let (entry, stored_name) = match self.keys.as_ref().map(|keys| keys.seal_name(name)) {
             None => (stored(*folder, name)?, name.to_vec()),
             Some(SealedName::Short(short)) => (stored(*folder, short.as_bytes())?, short.into_bytes()),
@@ -96,7 +95,7 @@ impl PastTree {
     /// What a stored entry is for its owner at the position `end`. The first part of a long name is a folder with the rest in it.
     pub(super) fn opened_child(
         &self,
-        node: &Node,
+        ledger: &Ledger,
         keys: &BucketKeys,
         end: u64,
         stored: Named,
@@ -105,7 +104,7 @@ impl PastTree {
         let Some(carrier) = entry.directory_id().filter(|_| is_carrier(&stored_name)) else {
             return Ok(keys.open_name(&stored_name).ok().map(|name| Child { name, stored_name, entry }));
         };
-        let inside = self.past.children(&node.ledger, end, &carrier, b"", PAGE)?;
+        let inside = self.past.children(ledger, end, &carrier, b"", PAGE)?;
         Ok(inside.into_iter().find_map(|(rest, entry)| {
             let name = keys.open_long_name(&stored_name, &rest).ok()?;
             Some(Child { name, stored_name: [&stored_name[..], b"/", &rest].concat(), entry })

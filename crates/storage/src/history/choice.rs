@@ -2,25 +2,24 @@
 
 use super::former_name::Follow;
 use super::moment::{self, Progress, Scope};
-use super::{PastTree, put_in};
-use crate::api::{self, VersionsMode};
-use crate::error::Result;
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
-use crate::node::versions::Versions;
-use crate::when::When;
+use super::{History, PastTree};
+use crate::access::Caller;
+use crate::documents::put_in;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
+use wizefs_api::when::When;
+use wizefs_api::{self as api, VersionsMode};
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{Order, TreePath, TxId};
+use wizefs_ledger::{Ledger, Order, TreePath, TxId};
 
 /// A reply names at most this many of the saves that a tree lacks.
 const MOST_LACKED: usize = 1000;
 
 /// How the user has named the moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Asked {
+pub enum Asked {
     /// By a block or a transaction, or with `--exact`.
     Position,
     /// In microseconds since 1970.
@@ -54,7 +53,7 @@ fn rules(asked: Asked, mode: VersionsMode) -> &'static [Rule] {
 }
 
 impl Asked {
-    pub(crate) fn of(when: &str) -> Result<Asked> {
+    pub fn of(when: &str) -> Result<Asked> {
         Ok(match When::parse(when)? {
             When::Time(time) => Asked::Time(u64::try_from(time.as_microsecond()).unwrap_or(0)),
             When::Now => Asked::Now,
@@ -66,85 +65,89 @@ impl Asked {
 impl PastTree {
     /// The tree in which a restore finds `path`. Only a folder can need a new snapshot, which tells what was being written.
     pub(super) fn for_restore(
-        node: &Node,
+        history: &History,
         caller: &Caller,
         (name, path): (&BucketName, &BucketPath),
         (when, asked): (&str, Asked),
         follow: Follow,
         progress: &mut Progress<'_>,
     ) -> Result<PastTree> {
-        let mut at = |scope| PastTree::at(node, caller, (name, scope), when, progress)?.following(node, path, follow);
+        let mut at = |scope| {
+            PastTree::at(history, caller, (name, scope), when, progress)?.following(&history.ledger, path, follow)
+        };
         let mut tree = at(Scope::of(path))?;
-        if !path.is_root() && tree.folder(node, path)?.is_some() {
+        if !path.is_root() && tree.folder(&history.ledger, path)?.is_some() {
             tree = at(Scope::Snapshot)?;
         }
-        tree.choose(node, asked, path)
+        tree.choose(history, asked, path)
     }
 
     /// The tree to give for `path`, if this one was asked for.
     ///
     /// # Errors
     /// As [`PastTree::find`].
-    pub(crate) fn choose(self, node: &Node, asked: Asked, path: &BucketPath) -> Result<PastTree> {
-        let Some(top) = self.folder(node, path)? else { return Ok(self) };
+    pub fn choose(self, history: &History, asked: Asked, path: &BucketPath) -> Result<PastTree> {
+        let Some(top) = self.folder(&history.ledger, path)? else { return Ok(self) };
 
         // The log gets a save a moment after the program has finished it.
         let late = match asked {
-            Asked::Time(time_us) => self.snapshots(node).late_saves(self.end, time_us)?,
+            Asked::Time(time_us) => self.snapshots(&history.ledger).late_saves(self.end, time_us)?,
             _ => None,
         };
         let saved_until = late.map_or(self.end, |late| late.last + 1);
         let mut tree = match late {
-            Some(late) if late.are_next => self.moved_to(node, moment::after_index(node, &self, late.last)?, path)?,
+            Some(late) if late.are_next => {
+                self.moved_to(&history.ledger, moment::after_index(history, &self, late.last)?, path)?
+            }
             _ => self,
         };
 
-        let snapshots = tree.snapshots(node);
+        let snapshots = tree.snapshots(&history.ledger);
         tree.moment.has_existed = snapshots.has_existed_below(&snapshots.position(tree.end)?, &top)?;
 
-        for rule in rules(asked, Versions::of(node).mode(&tree.id)) {
-            let Some(snapshot) = tree.snapshot_by(node, *rule, &top)? else { continue };
-            let located = moment::after_transaction(node, &tree, &snapshot)?;
-            let earlier = tree.moved_to(node, located, path)?;
+        for rule in rules(asked, history.repositories.mode(&tree.id)) {
+            let Some(snapshot) = tree.snapshot_by(history, *rule, &top)? else { continue };
+            let located = moment::after_transaction(history, &tree, &snapshot)?;
+            let earlier = tree.moved_to(&history.ledger, located, path)?;
             // The folder may be newer than the snapshot.
-            if earlier.folder(node, path)?.is_some() {
+            if earlier.folder(&history.ledger, path)?.is_some() {
                 tree = earlier;
                 tree.moment.is_earlier = true;
             }
             break;
         }
 
-        tree.moment.lacks = tree.lacked_saves(node, &top, saved_until)?;
+        tree.moment.lacks = tree.lacked_saves(history, &top, saved_until)?;
         Ok(tree)
     }
 
-    fn snapshot_by(&self, node: &Node, rule: Rule, top: &TreePath) -> Result<Option<TxId>> {
-        let snapshots = self.snapshots(node);
+    fn snapshot_by(&self, history: &History, rule: Rule, top: &TreePath) -> Result<Option<TxId>> {
+        let snapshots = self.snapshots(&history.ledger);
         let snapshot = match rule {
-            Rule::LostVersion => Versions::of(node).complete_snapshot(&self.past, self.end, top)?,
+            Rule::LostVersion => history.versions.complete_snapshot(&self.past, self.end, top)?,
             Rule::OpenFiles if self.moment.has_existed => None,
             Rule::OpenFiles => snapshots.stand_in(&snapshots.position(self.end)?)?,
-            Rule::Databases => return self.snapshot_for_databases(node, top),
+            Rule::Databases => return self.snapshot_for_databases(&history.ledger, top),
         };
         Ok(snapshot.map(|snapshot| snapshot.txid))
     }
 
     /// Give the tree of another position the keys of this one, and its way to follow a path.
-    fn moved_to(&self, node: &Node, other: PastTree, path: &BucketPath) -> Result<PastTree> {
-        other.with_keys(self.keys.clone()).following(node, path, self.follow)
+    fn moved_to(&self, ledger: &Ledger, other: PastTree, path: &BucketPath) -> Result<PastTree> {
+        other.with_keys(self.keys.clone()).following(ledger, path, self.follow)
     }
 
     /// The stored path of `path`, if that was a folder.
-    fn folder(&self, node: &Node, path: &BucketPath) -> Result<Option<TreePath>> {
-        let found = self.find(node, path)?.filter(|found| found.entry.is_directory());
+    fn folder(&self, ledger: &Ledger, path: &BucketPath) -> Result<Option<TreePath>> {
+        let found = self.find(ledger, path)?.filter(|found| found.entry.is_directory());
         Ok(found.map(|found| found.stored_path))
     }
 
     /// The documents that were saved between this tree and the position `end`, and were below `top` then.
-    fn lacked_saves(&self, node: &Node, top: &TreePath, end: u64) -> Result<Option<api::LackedSaves>> {
-        let (ledger, documents) = (&node.ledger, self.documents(node));
-        let snapshots = self.snapshots(node);
-        let exclusions = self.exclusions(node)?;
+    fn lacked_saves(&self, history: &History, top: &TreePath, end: u64) -> Result<Option<api::LackedSaves>> {
+        let (ledger, documents) = (&history.ledger, self.documents(&history.ledger));
+        let snapshots = self.snapshots(&history.ledger);
+        let exclusions = self.exclusions(&history.ledger)?;
         let mut paths: BTreeSet<BucketPath> = BTreeSet::new();
         let mut last: Option<TxId> = None;
         let mut visibility = super::Visibility::of(&self.caller);
@@ -159,7 +162,7 @@ impl PastTree {
                 && path.below(top).is_some()
                 && !documents.is_temporary(&path)?
                 && !exclusions.covers(path.as_bytes(), false)
-                && visibility.shows(node, logged)?
+                && visibility.shows(history, logged)?
             {
                 paths.insert(self.opened_path(&path));
             }

@@ -1,37 +1,37 @@
 //! The bytes of a version. They come from the packs, or from a present file that still has them, and are compared with the ledger.
 
-use super::{PastFound, PastTree};
-use crate::api::{self, TxStatus, VersionsMode};
-use crate::error::{Error, Kind, Result};
-use crate::name::{bucket_path, pasted};
-use crate::node::copies::Copies;
-use crate::node::versions::Versions;
-use crate::node::{Node, Recorded};
-use crate::peer::copying::Item;
+use super::{History, PastFound, PastTree};
+use crate::buckets::rights::RightsAt;
+use crate::content_source::ContentSource;
+use crate::files::acls::NOT_OWNER;
+use crate::files::reading::Recorded;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{bucket_path, pasted};
+use wizefs_api::{self as api, TxStatus, VersionsMode};
 use wizefs_fs::error::FsResult;
 use wizefs_fs::{BucketPath, Verified};
-use wizefs_ledger::{Entry, TreePath};
+use wizefs_ledger::{Entry, Ledger, TreePath};
+use wizefs_peer::copying::Item;
 
 /// This many of the last puts of a content are searched for a present file.
 const MOST_PUTS: usize = 64;
-
 pub(super) const KEPT_WITH_DAMAGE: &str =
     "this version was kept with its damage: restore it in the bucket, and wizefs accept then recovers what it can";
 
 impl PastTree {
-    /// Whether [`PastTree::open_stored`] would find the bytes of a file. Links and folders need none.
+    /// Whether `PastTree::open_stored` would find the bytes of a file. Links and folders need none.
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn has_content(&self, node: &Node, found: &PastFound) -> Result<bool> {
+    pub fn has_content(&self, history: &History, found: &PastFound) -> Result<bool> {
         let Some((size, blake3)) = found.entry.hashed() else { return Ok(!found.was_open) };
-        Ok(Versions::of(node).is_kept(&self.id, size, &blake3)? || self.present_path(node, found)?.is_some())
+        Ok(history.repositories.is_kept(&self.id, size, &blake3)? || self.present_path(history, found)?.is_some())
     }
 
     /// Get a content that this machine lacks from another one. Returns whether it is kept afterwards.
-    pub(super) fn fetch(&self, node: &Node, found: &PastFound) -> Result<bool> {
+    pub(super) fn fetch(&self, content_source: &dyn ContentSource, found: &PastFound) -> Result<bool> {
         match Item::of(&found.stored_path, &found.entry) {
-            Some(item) => Copies::of(node).fetch_version(&self.id, item),
+            Some(item) => content_source.fetch_version(&self.id, item),
             None => Ok(false),
         }
     }
@@ -40,29 +40,29 @@ impl PastTree {
     ///
     /// # Errors
     /// [`Kind::NotKept`], [`Kind::Damaged`], [`Kind::NotAFile`].
-    pub(crate) fn open_stored(&self, node: &Node, found: &PastFound) -> Result<Verified> {
-        self.first_usable(node, found, &mut Ok)
+    pub(crate) fn open_stored(&self, history: &History, found: &PastFound) -> Result<Verified> {
+        self.first_usable(history, found, &mut Ok)
     }
 
     /// The content of a file, decrypted.
     ///
     /// # Errors
-    /// As [`PastTree::open_stored`].
-    pub(crate) fn open(&self, node: &Node, found: &PastFound) -> Result<Verified> {
-        self.open_checked(node, found, &mut |_| Ok(()))
+    /// As `PastTree::open_stored`.
+    pub fn open(&self, history: &History, found: &PastFound) -> Result<Verified> {
+        self.open_checked(history, found, &mut |_| Ok(()))
     }
 
     /// As [`PastTree::open`], from the first source whose content passes `check`.
     ///
     /// # Errors
     /// As there.
-    pub(crate) fn open_checked(
+    pub fn open_checked(
         &self,
-        node: &Node,
+        history: &History,
         found: &PastFound,
         check: &mut dyn FnMut(&Verified) -> FsResult<()>,
     ) -> Result<Verified> {
-        self.first_usable(node, found, &mut |stored| {
+        self.first_usable(history, found, &mut |stored| {
             let content = match &self.keys {
                 Some(keys) => stored.opened(keys)?,
                 None => stored,
@@ -75,16 +75,16 @@ impl PastTree {
     ///
     /// # Errors
     /// [`Kind::NotAFile`]; [`Kind::NotKept`] if it had no hashes.
-    pub(crate) fn recorded(
+    pub fn recorded(
         &self,
-        node: &Node,
+        history: &History,
         path: &BucketPath,
         found: &PastFound,
     ) -> Result<(Recorded, api::PastFile)> {
         let (size, blake3) = self.expect_content(found)?;
         let leaf = found.entry.leaf().expect("invariant: an entry with a content is a leaf");
         let txid = found.entry.content_txid();
-        let block = node.logged(&txid)?.and_then(|logged| logged.block);
+        let block = history.chain.logged(&txid)?.and_then(|logged| logged.block);
         let is_pending = self.moment.is_pending && block.is_none();
         let stored = api::Stored {
             v: api::V,
@@ -101,28 +101,29 @@ impl PastTree {
         let about = api::PastFile {
             moment: self.moment.clone(),
             was_open: found.was_open,
-            is_partial: self.is_partial(node, found)?,
+            is_partial: self.is_partial(&history.ledger, found)?,
             is_foreign: found.is_foreign(),
         };
-        Ok((Recorded::of(stored, leaf, (size, blake3), node.ledger.revision()), about))
+        Ok((Recorded::of(stored, leaf, (size, blake3), history.ledger.revision()), about))
     }
 
     /// Try the packs, then the present file, and then the other machines.
     fn first_usable(
         &self,
-        node: &Node,
+        history: &History,
         found: &PastFound,
         prepare: &mut dyn FnMut(Verified) -> FsResult<Verified>,
     ) -> Result<Verified> {
         let (size, blake3) = self.expect_content(found)?;
-        let open_kept = || Versions::of(node).open(&self.id, size, &blake3);
+        let open_kept = || history.repositories.open(&self.id, size, &blake3);
         let mut packs_error = match open_kept().and_then(|content| prepare(content).map_err(Error::from)) {
             Ok(content) => return Ok(content),
             Err(error) => error,
         };
-        let present = self.present_path(node, found)?.map(|path| {
+        let present = self.present_path(history, found)?.map(|path| {
             let path = bucket_path(path.as_bytes())?;
-            let content = node.stored_bucket(&self.name)?.fs()?.stored().open_for_parts(&path, size, &blake3);
+            let content =
+                history.buckets.stored_bucket(&self.name)?.fs()?.stored().open_for_parts(&path, size, &blake3);
             content.and_then(&mut *prepare).map_err(Error::from)
         });
         let present_error = match present {
@@ -131,7 +132,7 @@ impl PastTree {
             None => None,
         };
 
-        if self.fetch(node, found)? {
+        if self.fetch(&*history.content_source, found)? {
             match open_kept().and_then(|content| prepare(content).map_err(Error::from)) {
                 Ok(content) => return Ok(content),
                 Err(error) => packs_error = error,
@@ -140,7 +141,7 @@ impl PastTree {
 
         let error = match present_error {
             Some(error) if packs_error.kind == Kind::NotKept && error.kind != Kind::FileMissing => error,
-            _ if packs_error.kind == Kind::NotKept => return Err(self.not_kept(node, found)),
+            _ if packs_error.kind == Kind::NotKept => return Err(self.not_kept(history, found)),
             _ => packs_error,
         };
         let message = format!("cannot read {} as it was {}: {error}", self.shown(found), self.moment);
@@ -152,7 +153,7 @@ impl PastTree {
     }
 
     /// The stored size and hash of a file.
-    pub(super) fn expect_content(&self, found: &PastFound) -> Result<(u64, [u8; 32])> {
+    pub(crate) fn expect_content(&self, found: &PastFound) -> Result<(u64, [u8; 32])> {
         found.entry.hashed().ok_or_else(|| {
             let (path, moment) = (self.shown(found), &self.moment);
             if !found.was_open {
@@ -165,11 +166,11 @@ impl PastTree {
     }
 
     /// The error for a content that this machine does not have. It has a hint only if it may still arrive, or a snapshot is near.
-    pub(super) fn lacking(&self, node: &Node, content: &str) -> Error {
-        if !Versions::of(node).is_fetching(&self.id) {
+    pub(super) fn lacking(&self, history: &History, content: &str) -> Error {
+        if !history.versions.is_fetching(&self.id) {
             let error = Error::new(Kind::NotKept, format!("{content} is not kept"));
             // The error stands without this hint.
-            let near = Versions::of(node).snapshots_near(&self.id, self.end).unwrap_or_default();
+            let near = history.repositories.snapshots_near(&self.id, self.end).unwrap_or_default();
             if near.is_empty() {
                 return error.without_hint();
             }
@@ -179,13 +180,13 @@ impl PastTree {
         Error::new(Kind::NotKept, format!("{content} is not kept on this copy so far")).hint(hint)
     }
 
-    fn not_kept(&self, node: &Node, found: &PastFound) -> Error {
+    fn not_kept(&self, history: &History, found: &PastFound) -> Error {
         let (name, path) = (&self.name, self.shown(found));
-        let error = self.lacking(node, &format!("the content that {path} had {}", self.moment));
+        let error = self.lacking(history, &format!("the content that {path} had {}", self.moment));
         if error.hint.is_some() {
             return error;
         }
-        error.hint(match Versions::of(node).mode(&self.id) {
+        error.hint(match history.repositories.mode(&self.id) {
             VersionsMode::On => format!("wizefs versions {} shows which versions are kept", pasted(&path)),
             _ => format!("to keep versions from now on: wizefs bucket versions {name} on"),
         })
@@ -196,9 +197,11 @@ impl PastTree {
     }
 
     /// A stored path at which the ledger has this content now.
-    pub(super) fn present_path(&self, node: &Node, found: &PastFound) -> Result<Option<TreePath>> {
-        let ledger = &node.ledger;
-        let Some((_, blake3)) = found.entry.hashed().filter(|_| self.is_here(node)) else { return Ok(None) };
+    pub(super) fn present_path(&self, history: &History, found: &PastFound) -> Result<Option<TreePath>> {
+        let ledger = &history.ledger;
+        let Some((_, blake3)) = found.entry.hashed().filter(|_| self.is_here(&history.catalog)) else {
+            return Ok(None);
+        };
         let has_it = |path: &TreePath| -> Result<bool> {
             let present = ledger.entry(&self.id, path)?;
             Ok(present.as_ref().and_then(Entry::hashed) == found.entry.hashed())
@@ -207,8 +210,8 @@ impl PastTree {
             return Ok(Some(found.stored_path.clone()));
         }
 
-        let now = self.newest_past(node)?;
-        let own = self.logged(node, &found.entry.content_txid())?.and_then(|put| put.index);
+        let now = self.newest_past(&history.ledger)?;
+        let own = self.logged(&history.ledger, &found.entry.content_txid())?.and_then(|put| put.index);
         let puts = now.puts_with_hash(ledger, &api::hex(&blake3))?;
 
         for index in own.into_iter().chain(puts.into_iter().rev().take(MOST_PUTS)) {
@@ -216,7 +219,7 @@ impl PastTree {
             let Some(path) = now.document_path(ledger, now.end(), event.document)? else {
                 continue;
             };
-            let path = self.after_pending_moves(node, path);
+            let path = self.after_pending_moves(&history.ledger, path);
             if has_it(&path)? {
                 return Ok(Some(path));
             }
@@ -225,13 +228,25 @@ impl PastTree {
     }
 
     /// Follow the moves that the index lacks.
-    pub(super) fn after_pending_moves(&self, node: &Node, mut path: TreePath) -> TreePath {
-        for (_, _, transaction) in self.ledger(node).pending_from(0) {
+    pub(super) fn after_pending_moves(&self, ledger: &Ledger, mut path: TreePath) -> TreePath {
+        for (_, _, transaction) in self.ledger(ledger).pending_from(0) {
             let Some(change) = transaction.file().filter(|change| change.bucket == self.id) else { continue };
             if let Some(moved) = change.op.moves().into_iter().find_map(|(to, from)| path.rebased(from, to)) {
                 path = moved;
             }
         }
         path
+    }
+}
+
+impl History {
+    /// As `Files::umask_for_copy`, for a version.
+    pub fn umask_for_version(&self, tree: &PastTree, found: &PastFound) -> u32 {
+        let rights = RightsAt::new(&self.buckets, &tree.past, found.end);
+        match rights.and_then(|rights| rights.of(&self.buckets, &found.stored_path, &found.entry, None)) {
+            Ok(rights) if !rights.metadata.has_acl() => NOT_OWNER & !rights.metadata.mode,
+            // That is also safe if the snapshot cannot be read.
+            _ => NOT_OWNER,
+        }
     }
 }

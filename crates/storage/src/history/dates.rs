@@ -1,17 +1,13 @@
 //! The top level of a mount of the history: one folder for each snapshot that is worth listing.
 
-mod access;
-
-pub(super) use access::Admitted;
-
-use super::PastTree;
-use crate::clock::{DAY, HOUR, age};
-use crate::error::Result;
-use crate::node::Node;
-use crate::node::snapshots::{Snapshot, Snapshots};
-use crate::node::versions::{Period, Versions};
+use super::{History, PastTree};
+use crate::repositories::Period;
+use crate::snapshots::{Snapshot, Snapshots};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use wizefs_api as api;
+use wizefs_api::clock::{DAY, HOUR, age};
+use wizefs_api::error::Result;
 use wizefs_ledger::Past;
 
 /// Samba and Windows know this form.
@@ -39,19 +35,23 @@ fn time_of(name: &[u8]) -> Option<u64> {
 
 /// The snapshots of a bucket by their times.
 pub(super) struct Dates<'a> {
-    node: &'a Node,
+    history: &'a History,
     snapshots: Snapshots<'a>,
     past: Past,
 }
 
 impl<'a> Dates<'a> {
-    pub(super) fn of(node: &'a Node, tree: &PastTree) -> Result<Dates<'a>> {
-        Ok(Dates { node, snapshots: Snapshots::of(node, &tree.id), past: tree.newest_past(node)? })
+    pub(super) fn of(history: &'a History, tree: &PastTree) -> Result<Dates<'a>> {
+        Ok(Dates {
+            history,
+            snapshots: Snapshots::of(&history.ledger, &tree.id),
+            past: tree.newest_past(&history.ledger)?,
+        })
     }
 
     /// The newest first. This reads only the snapshots that it returns, and their neighbours.
     pub(super) fn listed(&self) -> Result<Vec<Snapshot>> {
-        let (zone, now_us) = (TimeZone::system(), crate::api::now_us());
+        let (zone, now_us) = (TimeZone::system(), api::now_us());
         let mut listed: Vec<Snapshot> = Vec::new();
         let mut until_us = Some(now_us);
 
@@ -77,7 +77,7 @@ impl<'a> Dates<'a> {
     }
 
     fn last_until(&self, time_us: u64) -> Result<Option<Snapshot>> {
-        let Some(end) = self.past.end_at_time(&self.node.ledger, time_us)? else {
+        let Some(end) = self.past.end_at_time(&self.history.ledger, time_us)? else {
             return Ok(None);
         };
         let (mut last, mut next) = (None, self.snapshots.from(end)?);
@@ -91,7 +91,7 @@ impl<'a> Dates<'a> {
     /// Thinning drops the manifest of a snapshot together with its contents.
     fn is_kept(&self, snapshot: &Snapshot) -> Result<bool> {
         let Some(head) = snapshot.record.head() else { return Ok(true) };
-        Versions::of(self.node).is_kept(&self.past.bucket(), head.size, &head.blake3)
+        self.history.repositories.is_kept(&self.past.bucket(), head.size, &head.blake3)
     }
 }
 

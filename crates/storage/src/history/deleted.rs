@@ -5,21 +5,20 @@ mod missing;
 
 pub(crate) use groups::Group;
 
-use super::documents::Documents;
-use super::special_names::{is_of_program, is_temporary};
-use super::{PastFound, PastTree};
-use crate::clock::{MINUTE, age};
-use crate::error::{Error, Result};
-use crate::node::Node;
-use crate::node::access::{Action, Disk};
-use crate::node::exclusions::Exclusions;
-use crate::node::versions::Versions;
-use crate::who::Records;
+use super::{History, PastFound, PastTree};
+use crate::access::{Action, Disk};
+use crate::chain::attribution::Records;
+use crate::documents::Documents;
+use crate::documents::special_names::{is_of_program, is_temporary};
+use crate::exclusions::Exclusions;
+use crate::repositories::Repositories;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::ControlFlow;
+use wizefs_api::clock::{MINUTE, age};
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::state::DirectoryId;
-use wizefs_ledger::{Event, FileOp, Logged, TreePath, TxId};
+use wizefs_ledger::{Event, FileOp, Ledger, Logged, TreePath, TxId};
 
 /// What has become of a deleted file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,7 +71,7 @@ pub(crate) struct DeletedFiles {
 }
 
 struct Search<'a> {
-    node: &'a Node,
+    history: &'a History,
     tree: &'a PastTree,
     documents: Documents<'a>,
     exclusions: Exclusions,
@@ -93,7 +92,7 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn add_removal(&mut self, removal: &Event) -> Result<()> {
-        let (ledger, past) = (&self.node.ledger, &self.tree.past);
+        let (ledger, past) = (&self.history.ledger, &self.tree.past);
         if !self.directories.contains_key(&removal.directory) {
             let below = past.path(ledger, self.tree.end, &removal.directory, b"-")?;
             self.directories.insert(removal.directory, below.and_then(|below| Some(below.split()?.0)));
@@ -139,13 +138,13 @@ impl Search<'_> {
             return Ok(());
         }
 
-        let Some(entry) = self.tree.past.entry(&self.node.ledger, end, &then)? else {
+        let Some(entry) = self.tree.past.entry(&self.history.ledger, end, &then)? else {
             return Ok(());
         };
         let part_of = program.map(|folder| self.whole_of(folder, (&path, &then), end)).transpose()?;
         let is_of_former = matches!(part_of, Some(Whole::FormerFolder { .. }));
-        let is_name_in_use = has_successor || is_of_former || self.tree.entry(self.node, &path)?.is_some();
-        let found = self.tree.found_at(self.node, end, then, entry)?;
+        let is_name_in_use = has_successor || is_of_former || self.tree.entry(&self.history.ledger, &path)?.is_some();
+        let found = self.tree.found_at(&self.history.ledger, end, then, entry)?;
         let deleted = Deleted { path: path.clone(), found, index, fate, is_name_in_use, part_of };
 
         match database {
@@ -159,12 +158,13 @@ impl Search<'_> {
 
     /// A document whose name is in use counts while it can come back, and no present file has its content. A restore ends that.
     fn add_earlier(&mut self, file: Deleted) -> Result<()> {
-        let Search { node, tree, .. } = *self;
+        let Search { history, tree, .. } = *self;
         let Some((size, blake3)) = file.found.entry.hashed().filter(|_| tree.size_of(&file.found.entry) > 0) else {
             return Ok(());
         };
         if file.fate == Fate::InTrash
-            || Versions::of(node).is_kept(&tree.id, size, &blake3)? && tree.present_path(node, &file.found)?.is_none()
+            || history.repositories.is_kept(&tree.id, size, &blake3)?
+                && tree.present_path(history, &file.found)?.is_none()
         {
             self.earlier.push(Deleted { is_name_in_use: true, ..file });
         }
@@ -173,7 +173,7 @@ impl Search<'_> {
 
     /// A journal that was deleted together with its database has the last commits. Any other one would corrupt it.
     fn add_journals(&mut self) -> Result<()> {
-        let ledger = self.tree.ledger(self.node);
+        let ledger = self.tree.ledger(&self.history.ledger);
         let time_at =
             |index: u64| -> Result<u64> { Ok(ledger.transaction_at(index)?.map_or(0, |logged| logged.time_us)) };
 
@@ -186,7 +186,10 @@ impl Search<'_> {
         for (path, journal) in std::mem::take(&mut self.journals) {
             let mut own: Option<&Deleted> = None;
             for database in databases.get(&path).into_iter().flatten() {
-                let put = self.tree.logged(self.node, &database.found.entry.content_txid())?.and_then(|put| put.index);
+                let put = self
+                    .tree
+                    .logged(&self.history.ledger, &database.found.entry.content_txid())?
+                    .and_then(|put| put.index);
                 let is_soon = age(time_at(database.index)?, time_at(journal.index)?) <= MINUTE;
                 let is_nearer =
                     |other: &Deleted| database.index.abs_diff(journal.index) < other.index.abs_diff(journal.index);
@@ -216,7 +219,7 @@ impl Search<'_> {
         };
 
         if !self.emptied_from.contains_key(&folder) {
-            let first = self.tree.first_removal_in(self.node, &folder)?.map(|(index, _)| index);
+            let first = self.tree.first_removal_in(&self.history.ledger, &folder)?.map(|(index, _)| index);
             self.emptied_from.insert(folder.clone(), first);
         }
         // A folder that has gone into the trash has no removals.
@@ -226,18 +229,18 @@ impl Search<'_> {
 
     /// Whether a known program has removed a file from such a folder, which is neither the folder's own nor the file's author.
     fn is_removed_by_other(&mut self, index: u64, path: &TreePath) -> Result<bool> {
-        let Search { node, tree, .. } = *self;
+        let Search { history, tree, .. } = *self;
         let mut program_of = |logged: Option<Logged>| -> Result<Option<String>> {
             let Some(logged) = logged else { return Ok(None) };
-            let record = self.records.of(&node.attribution, &logged)?;
+            let record = self.records.of(&history.ledger, &logged)?;
             Ok(record.and_then(|record| record.by.first()?.program.clone()))
         };
 
-        let remover = program_of(tree.transaction_at(node, index)?)?;
+        let remover = program_of(tree.transaction_at(&history.ledger, index)?)?;
         let is_own = |name: &str| is_of_program(format!(".{}", name.split('-').next().unwrap_or(name)).as_bytes());
         let Some(remover) = remover.filter(|name| !is_own(name)) else { return Ok(false) };
-        let Some(entry) = tree.past.entry(&node.ledger, index, path)? else { return Ok(false) };
-        Ok(program_of(tree.logged(node, &entry.content_txid())?)? != Some(remover))
+        let Some(entry) = tree.past.entry(&history.ledger, index, path)? else { return Ok(false) };
+        Ok(program_of(tree.logged(&history.ledger, &entry.content_txid())?)? != Some(remover))
     }
 
     /// For a file that is at `now` in such a folder, and was at `then` at the position `end`.
@@ -245,8 +248,8 @@ impl Search<'_> {
         let rest = now.as_bytes().len() - folder.as_bytes().len();
         let former = then.as_bytes().len().checked_sub(rest).and_then(|at| TreePath::new(&then.as_bytes()[..at]).ok());
         let id_at = |end: u64, path: &TreePath| {
-            let entry = self.tree.past.entry(&self.node.ledger, end, path)?;
-            Ok::<_, crate::error::Error>(entry.and_then(|entry| entry.directory_id()))
+            let entry = self.tree.past.entry(&self.history.ledger, end, path)?;
+            Ok::<_, wizefs_api::error::Error>(entry.and_then(|entry| entry.directory_id()))
         };
 
         Ok(match former {
@@ -258,7 +261,7 @@ impl Search<'_> {
     }
 
     fn add_trash(&mut self) -> Result<()> {
-        let (ledger, tree) = (&self.node.ledger, self.tree);
+        let (ledger, tree) = (&self.history.ledger, self.tree);
         let mut trashed: Vec<TreePath> = Vec::new();
 
         for (name, _) in tree.past.children(ledger, tree.end, &tree.id, b"", usize::MAX)? {
@@ -276,8 +279,8 @@ impl Search<'_> {
 }
 
 impl PastTree {
-    pub(crate) fn documents<'a>(&'a self, node: &'a Node) -> Documents<'a> {
-        Documents::new(&node.ledger, &self.past, self.keys.as_deref())
+    pub fn documents<'a>(&'a self, ledger: &'a Ledger) -> Documents<'a> {
+        Documents::new(ledger, &self.past, self.keys.as_deref())
     }
 
     /// The files that were deleted at or below a stored path, which may be gone itself. The tree is that of now. With the stored
@@ -285,13 +288,18 @@ impl PastTree {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn deleted_files(&self, node: &Node, disk: Option<&AnyBucket>, top: &TreePath) -> Result<DeletedFiles> {
-        let documents = self.documents(node);
+    pub(crate) fn deleted_files(
+        &self,
+        history: &History,
+        disk: Option<&AnyBucket>,
+        top: &TreePath,
+    ) -> Result<DeletedFiles> {
+        let documents = self.documents(&history.ledger);
         let mut search = Search {
-            node,
+            history,
             tree: self,
             documents,
-            exclusions: self.exclusions(node)?,
+            exclusions: self.exclusions(&history.ledger)?,
             top,
             directories: HashMap::new(),
             emptied_from: HashMap::new(),
@@ -304,7 +312,7 @@ impl PastTree {
         search.add_trash()?;
 
         let mut added = Ok(());
-        let visited = self.past.visit_removals(&node.ledger, &mut |removal| {
+        let visited = self.past.visit_removals(&history.ledger, &mut |removal| {
             added = search.add_removal(&removal);
             if added.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
@@ -313,21 +321,21 @@ impl PastTree {
         search.add_journals()?;
         let mut files: Vec<Deleted> = search.last.into_values().chain(search.earlier).collect();
         if let Some(disk) = disk {
-            files.extend(self.missing_files(node, disk, top)?);
+            files.extend(self.missing_files(history, disk, top)?);
         }
-        let mut files = self.only_visible(node, disk, files)?;
+        let mut files = self.only_visible(history, disk, files)?;
         files.sort_by(|a, b| (&a.path, a.is_name_in_use, b.index).cmp(&(&b.path, b.is_name_in_use, a.index)));
         Ok(DeletedFiles { files, temporary: search.temporary })
     }
 
     /// The files that the caller can find. `disk` is there if the bucket is in use already.
-    fn only_visible(&self, node: &Node, disk: Option<&AnyBucket>, files: Vec<Deleted>) -> Result<Vec<Deleted>> {
+    fn only_visible(&self, history: &History, disk: Option<&AnyBucket>, files: Vec<Deleted>) -> Result<Vec<Deleted>> {
         let disk = disk.map(|disk| Disk::new(disk.clone(), self.keys.is_some()));
         let mut visible = Vec::with_capacity(files.len());
         for file in files {
             let is_visible = match &disk {
-                Some(disk) => self.allows_on(node, disk, &file.found, Action::Find)?,
-                None => self.allows(node, &file.found, Action::Find)?,
+                Some(disk) => self.allows_on(history, disk, &file.found, Action::Find)?,
+                None => self.allows(history, &file.found, Action::Find)?,
             };
             visible.extend(is_visible.then_some(file));
         }
@@ -335,11 +343,13 @@ impl PastTree {
     }
 
     /// Whether files that this tree lacks were deleted below a path, and can be restored.
-    pub(super) fn lacks_deleted(&self, node: &Node, top: &BucketPath) -> Result<bool> {
-        let now = self.latest(node)?;
-        let deleted = now.deleted_files(node, None, &now.stored_path(top)?)?.files;
+    pub(super) fn lacks_deleted(&self, history: &History, top: &BucketPath) -> Result<bool> {
+        let now = self.latest(&history.ledger)?;
+        let deleted = now.deleted_files(history, None, &now.stored_path(top)?)?.files;
         for file in deleted.into_iter().filter(Deleted::needs_no_group) {
-            if self.entry(node, &self.path_then(file.path))?.is_none() && !now.is_erased(node, &file.found)? {
+            if self.entry(&history.ledger, &self.path_then(file.path))?.is_none()
+                && !now.is_erased(&history.repositories, &file.found)?
+            {
                 return Ok(true);
             }
         }
@@ -347,18 +357,18 @@ impl PastTree {
     }
 
     /// Whether the user has erased the content of this version.
-    pub(super) fn is_erased(&self, node: &Node, file: &PastFound) -> Result<bool> {
-        Versions::of(node).is_forgotten(&self.id, &file.entry.content_txid())
+    pub(super) fn is_erased(&self, repositories: &Repositories, file: &PastFound) -> Result<bool> {
+        repositories.is_forgotten(&self.id, &file.entry.content_txid())
     }
 
     /// The folders that were in a deleted one before it was emptied, by the stored paths that they would have now.
-    pub(super) fn deleted_folders(&self, node: &Node, stored: &TreePath) -> Result<Vec<(TreePath, PastFound)>> {
-        let Some((end, _)) = self.first_removal_in(node, stored)? else { return Ok(Vec::new()) };
-        let last = self.past.entries_of(&node.ledger, stored, 1)?.pop();
+    pub(super) fn deleted_folders(&self, ledger: &Ledger, stored: &TreePath) -> Result<Vec<(TreePath, PastFound)>> {
+        let Some((end, _)) = self.first_removal_in(ledger, stored)? else { return Ok(Vec::new()) };
+        let last = self.past.entries_of(ledger, stored, 1)?.pop();
         let Some(top) = last.map(|last| last.path) else { return Ok(Vec::new()) };
 
         let mut folders: Vec<(TreePath, PastFound)> = Vec::new();
-        let walked = self.past.walk(&node.ledger, end, &top, &mut |path, entry| {
+        let walked = self.past.walk(ledger, end, &top, &mut |path, entry| {
             if let Some(now) = path.rebased(&top, stored).filter(|_| entry.is_directory()) {
                 folders
                     .push((now, PastFound { stored_path: path.clone(), entry: entry.clone(), was_open: false, end }));
@@ -369,30 +379,30 @@ impl PastTree {
     }
 
     /// If the last entry at a stored path was a folder, which is gone: the first of the removals that emptied it, with its place.
-    pub(super) fn first_removal_in(&self, node: &Node, stored: &TreePath) -> Result<Option<(u64, TxId)>> {
-        let last = self.past.entries_of(&node.ledger, stored, 1)?.pop();
+    pub(super) fn first_removal_in(&self, ledger: &Ledger, stored: &TreePath) -> Result<Option<(u64, TxId)>> {
+        let last = self.past.entries_of(ledger, stored, 1)?.pop();
         let Some(last) = last.filter(|last| last.entry.is_directory() && last.until < self.past.end()) else {
             return Ok(None);
         };
-        self.first_removal_before(node, &last.path, last.until)
+        self.first_removal_before(ledger, &last.path, last.until)
     }
 
     /// The first of the removals in a folder that have led up to the one with this index.
     pub(super) fn first_removal_before(
         &self,
-        node: &Node,
+        ledger: &Ledger,
         folder: &TreePath,
         until: u64,
     ) -> Result<Option<(u64, TxId)>> {
-        let Some(mut first) = self.transaction_at(node, until)? else { return Ok(None) };
+        let Some(mut first) = self.transaction_at(ledger, until)? else { return Ok(None) };
 
-        let earlier = self.past.transactions_near(&node.ledger, folder)?;
+        let earlier = self.past.transactions_near(ledger, folder)?;
         for index in earlier.range(..until).rev() {
-            let Some(logged) = self.transaction_at(node, *index)? else { break };
+            let Some(logged) = self.transaction_at(ledger, *index)? else { break };
             let op = logged.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
             let is_removal = match op {
                 Some(FileOp::Remove { path } | FileOp::Rmdir { path }) => path != folder,
-                Some(FileOp::Rename { from, to }) => from != folder && self.documents(node).is_in_trash(to),
+                Some(FileOp::Rename { from, to }) => from != folder && self.documents(ledger).is_in_trash(to),
                 // A file manager writes its notes into a folder while it empties it.
                 Some(FileOp::Put(put)) => is_temporary(self.opened_path(&put.path).as_bytes()),
                 _ => false,

@@ -4,25 +4,25 @@
 //! document. Two walks find the moves, and the third reports. All enter only the folders in which the index has changes.
 
 use super::children::Children;
-use super::{PastTree, is_foreign, is_unhashed, join, kind_name, mode_of};
-use crate::api::{self, DiffChange};
-use crate::error::{Error, Kind, Result};
-use crate::name::bucket_path;
-use crate::node::Node;
-use crate::node::access::Action;
-use crate::node::files::ledger_paths::tree_path;
+use super::{History, PastTree, is_unhashed, join, kind_name, mode_of};
+use crate::access::Action;
+use crate::chain::marks::is_foreign;
+use crate::ledger_paths::tree_path;
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::bucket_path;
+use wizefs_api::{self as api, DiffChange};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::state::DirectoryId;
-use wizefs_ledger::{Entry, EntryNode, Hash, TreePath};
+use wizefs_ledger::{Entry, EntryNode, Hash, Ledger, TreePath};
 
 /// Gets each difference. It is also called without one, so that it can end a long search.
-type Report<'a> = dyn FnMut(Option<api::DiffLine>) -> ControlFlow<()> + 'a;
+pub(crate) type Report<'a> = dyn FnMut(Option<api::DiffLine>) -> ControlFlow<()> + 'a;
 
 /// The comparison of one path. All paths here are those that the owner knows.
-pub(crate) struct Diff {
+pub struct Diff {
     old: PastTree,
     new: PastTree,
     top: Pair,
@@ -65,19 +65,20 @@ struct Findings {
 impl Diff {
     /// # Errors
     /// [`Kind::Usage`] if the trees are of two buckets; [`Kind::FileMissing`] if neither has the path.
-    pub(crate) fn of(old: PastTree, new: PastTree, node: &Node, path: &BucketPath) -> Result<Diff> {
+    pub fn of(old: PastTree, new: PastTree, history: &History, path: &BucketPath) -> Result<Diff> {
         if old.id != new.id {
             let text = format!("{} was deleted and created again between these moments", old.name);
             return Err(Error::new(Kind::Usage, text).hint("choose two moments of the same bucket"));
         }
-        node.check_access(&old.caller, &old.name, path, Action::Look)?;
+        history.access.check_access(&old.caller, &old.name, path, Action::Look)?;
         let stored = old.stored_path(path)?;
-        let former = if new.entry(node, &stored)?.is_some() { old.former_path(node, path)? } else { None };
+        let former =
+            if new.entry(&history.ledger, &stored)?.is_some() { old.former_path(&history.ledger, path)? } else { None };
         let top = Pair {
             old_path: tree_path(&former.as_ref().map_or_else(|| path.clone(), |former| old.opened_path(former)))?,
             new_path: tree_path(path)?,
-            old: old.entry(node, former.as_ref().unwrap_or(&stored))?,
-            new: new.entry(node, &stored)?,
+            old: old.entry(&history.ledger, former.as_ref().unwrap_or(&stored))?,
+            new: new.entry(&history.ledger, &stored)?,
         };
         if top.old.is_none() && top.new.is_none() {
             return Err(old.missing(path));
@@ -89,9 +90,12 @@ impl Diff {
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn run(&self, node: &Node, report: &mut Report<'_>) -> Result<()> {
+    pub fn run(&self, history: &History, report: &mut Report<'_>) -> Result<()> {
         let mut failure = None;
-        self.report_all(node, &mut |line| match line.as_ref().map_or(Ok(true), |line| self.is_visible(node, line)) {
+        self.report_all(&history.ledger, &mut |line| match line
+            .as_ref()
+            .map_or(Ok(true), |line| self.is_visible(history, line))
+        {
             Ok(is_visible) => report(line.filter(|_| is_visible)),
             Err(error) => {
                 failure = Some(error);
@@ -102,16 +106,16 @@ impl Diff {
     }
 
     /// Whether the caller can find both sides of a difference.
-    fn is_visible(&self, node: &Node, line: &api::DiffLine) -> Result<bool> {
+    fn is_visible(&self, history: &History, line: &api::DiffLine) -> Result<bool> {
         if !self.old.caller.has_account() {
             return Ok(true);
         }
         let from = api::WirePath { path: line.from.clone(), path_b64: line.from_b64.clone() };
         let old_path = if from.path.is_some() { &from } else { &line.path };
         for (tree, path, side) in [(&self.old, old_path, &line.before), (&self.new, &line.path, &line.after)] {
-            let is_visible = match tree.find(node, &bucket_path(&path.bytes())?)? {
+            let is_visible = match tree.find(&history.ledger, &bucket_path(&path.bytes())?)? {
                 _ if side.is_none() => true,
-                Some(found) => tree.allows(node, &found, Action::Find)?,
+                Some(found) => tree.allows(history, &found, Action::Find)?,
                 None => false,
             };
             if !is_visible {
@@ -121,7 +125,7 @@ impl Diff {
         Ok(true)
     }
 
-    fn report_all(&self, node: &Node, report: &mut Report<'_>) -> Result<()> {
+    fn report_all(&self, ledger: &Ledger, report: &mut Report<'_>) -> Result<()> {
         let Pair { old_path, new_path, old, .. } = &self.top;
         if old_path != new_path && report(Some(self.moved(old_path, new_path, old.as_ref(), old.as_ref()))).is_break() {
             return Ok(());
@@ -131,24 +135,23 @@ impl Diff {
         let is_backwards = self.old.end > self.new.end;
         let between = self.old.end.min(self.new.end)..self.old.end.max(self.new.end);
         let past = if self.old.past.end() > self.new.past.end() { &self.old.past } else { &self.new.past };
-        let mut flow = self.walk(node, &mut |pair, above, enter| {
+        let mut flow = self.walk(ledger, &mut |pair, above, enter| {
             findings.note_arrival(pair, above, is_backwards);
             // If the index cannot be read, the walk reports that.
-            let may_differ =
-                |id: &DirectoryId| past.may_have_changed(&node.ledger, id, between.clone()).unwrap_or(true);
+            let may_differ = |id: &DirectoryId| past.may_have_changed(ledger, id, between.clone()).unwrap_or(true);
             let folder = pair.new.as_ref().and_then(Entry::directory_id).filter(may_differ);
             enter.extend(folder.map(|id| pair.folders(Some(id), Some(id))));
             report(None)
         })?;
         if flow.is_continue() && !(findings.arrived.is_empty() && findings.new_files.is_empty()) {
-            flow = self.walk(node, &mut |pair, _, enter| {
+            flow = self.walk(ledger, &mut |pair, _, enter| {
                 enter.extend(findings.note_departure(pair));
                 report(None)
             })?;
         }
         if flow.is_continue() {
-            self.find_saved_moves(node, &mut findings)?;
-            let _reader_may_be_gone = self.walk(node, &mut |pair, _, enter| {
+            self.find_saved_moves(ledger, &mut findings)?;
+            let _reader_may_be_gone = self.walk(ledger, &mut |pair, _, enter| {
                 report(None)?;
                 self.compare(&findings, pair, enter).into_iter().try_for_each(|line| report(Some(line)))
             })?;
@@ -157,10 +160,10 @@ impl Diff {
     }
 
     /// Add the files that were both moved and saved.
-    fn find_saved_moves(&self, node: &Node, findings: &mut Findings) -> Result<()> {
+    fn find_saved_moves(&self, ledger: &Ledger, findings: &mut Findings) -> Result<()> {
         let document = |tree: &PastTree, path: &TreePath| -> Result<Option<u64>> {
             let stored = tree.stored_path(&bucket_path(path.as_bytes())?)?;
-            tree.past.document(&node.ledger, tree.end, &stored).map_err(Error::from)
+            tree.past.document(ledger, tree.end, &stored).map_err(Error::from)
         };
 
         let mut left: HashMap<u64, (TreePath, Entry)> = HashMap::new();
@@ -237,7 +240,7 @@ impl Diff {
     }
 
     /// Pass the top to `step`, and then the entries of each folder that it enters. There is no recursion, because trees can be deep.
-    fn walk(&self, node: &Node, step: &mut Step<'_>) -> Result<ControlFlow<()>> {
+    fn walk(&self, ledger: &Ledger, step: &mut Step<'_>) -> Result<ControlFlow<()>> {
         let mut open: Vec<(Folders, Children<'_>, Children<'_>)> = Vec::new();
         let mut above = Vec::new();
         let mut next = Some(self.top.clone());
@@ -252,8 +255,8 @@ impl Diff {
                 }
             }
             for folders in enter.into_iter().rev() {
-                let old = Children::of(node, &self.old, folders.old);
-                let new = Children::of(node, &self.new, folders.new);
+                let old = Children::of(ledger, &self.old, folders.old);
+                let new = Children::of(ledger, &self.new, folders.new);
                 above.push(folders.new);
                 open.push((folders, old, new));
             }

@@ -1,11 +1,11 @@
 //! A bucket at one moment, or at each of its snapshots, as a read-only file system. Nothing is read from the ledger before the kernel asks for it.
 
 use super::children::{Child, Children};
-use super::history::{self, Dates};
-use super::{PastFound, PastTree, join, mode_of, moment};
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::snapshots::{RightsAt, Snapshot};
+use super::dates::{self, Dates};
+use super::{History, PastFound, PastTree, access, join, mode_of, moment};
+use crate::buckets::OpenBuckets;
+use crate::buckets::rights::RightsAt;
+use crate::snapshots::Snapshot;
 use parking_lot::Mutex;
 use rustix::io::Errno;
 use std::collections::HashMap;
@@ -14,18 +14,19 @@ use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
-use wizefs_fs::Metadata;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::error::{FsError, FsResult};
 use wizefs_fs::handle::HandleTable;
 use wizefs_fs::stat::{self, Fixed, Stat};
 use wizefs_fs::vfs::{Attr, AttrCaching, Caller, Dirent, Fh, Ino, Opened, ReadFs, StatFs};
-use wizefs_fs::{BucketPath, PIECE_BYTES, Verified};
+use wizefs_fs::{BucketPath, Metadata, PIECE_BYTES, Verified};
 use wizefs_ledger::state::DirectoryId;
 use wizefs_ledger::{Content, Entry};
 
 /// What the top folder of a mount has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::node) enum Top {
+pub(crate) enum Top {
     /// The files of its tree.
     Files,
     /// A folder for each snapshot of that bucket.
@@ -33,8 +34,8 @@ pub(in crate::node) enum Top {
 }
 
 /// The file system of a mount of the past.
-pub(in crate::node) struct PastFs {
-    node: Weak<Node>,
+pub(crate) struct PastFs {
+    history: Weak<History>,
     tree: PastTree,
     top: Top,
     /// The user and group of the node.
@@ -45,7 +46,7 @@ pub(in crate::node) struct PastFs {
     folders: HandleTable<Vec<Listed>>,
     /// The snapshots of the last listing by name, because `ls -l` looks each up three times. The newest may still get a successor.
     dates: Mutex<HashMap<Vec<u8>, Snapshot>>,
-    admitted: history::Admitted,
+    admitted: access::Admitted,
     has_ended: AtomicBool,
     /// The number of erasures that have begun, and of those that still run.
     erasures: AtomicU64,
@@ -53,7 +54,7 @@ pub(in crate::node) struct PastFs {
 }
 
 /// No snapshot of a mount can be entered while this lives.
-pub(in crate::node) struct Pause(Arc<PastFs>);
+pub struct Pause(Arc<PastFs>);
 
 impl Drop for Pause {
     fn drop(&mut self) {
@@ -94,9 +95,9 @@ struct Listed {
 }
 
 impl PastFs {
-    pub(in crate::node) fn new(node: &Node, tree: PastTree, top: Top) -> Result<PastFs> {
+    pub(crate) fn new(history: &History, tree: PastTree, top: Top) -> Result<PastFs> {
         let fs = PastFs {
-            node: Weak::clone(&node.weak),
+            history: Weak::clone(&history.weak),
             tree,
             top,
             own_ids: (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()),
@@ -104,28 +105,28 @@ impl PastFs {
             files: HandleTable::default(),
             folders: HandleTable::default(),
             dates: Mutex::default(),
-            admitted: history::Admitted::default(),
+            admitted: access::Admitted::default(),
             has_ended: AtomicBool::new(false),
             erasures: AtomicU64::new(0),
             running_erasures: AtomicU32::new(0),
         };
-        let root = fs.top_of(node, fs.tree.clone(), (0, Vec::new()))?;
+        let root = fs.top_of(history, fs.tree.clone(), (0, Vec::new()))?;
         fs.inodes.lock().insert(Ino::ROOT, (Arc::new(root), 1));
         Ok(fs)
     }
 
-    pub(in crate::node) fn tree(&self) -> &PastTree {
+    pub(crate) fn tree(&self) -> &PastTree {
         &self.tree
     }
 
     /// Refuse all requests from now on. Returns the inodes of which the kernel may have cached something.
-    pub(in crate::node) fn end(&self) -> Vec<Ino> {
+    pub(crate) fn end(&self) -> Vec<Ino> {
         self.has_ended.store(true, Ordering::SeqCst);
         self.inodes.lock().keys().copied().collect()
     }
 
     /// As [`PastFs::end`] for all that is open in the snapshots. After the pause, they can be entered again.
-    pub(in crate::node) fn pause(self: &Arc<Self>) -> (Pause, Vec<Ino>) {
+    pub(crate) fn pause(self: &Arc<Self>) -> (Pause, Vec<Ino>) {
         self.running_erasures.fetch_add(1, Ordering::SeqCst);
         self.erasures.fetch_add(1, Ordering::SeqCst);
         let ended = self.inodes.lock().extract_if(|ino, _| *ino != Ino::ROOT).map(|(ino, _)| ino).collect();
@@ -133,8 +134,8 @@ impl PastFs {
     }
 
     /// Whether it shows the history of an encrypted bucket that was locked since.
-    pub(in crate::node) fn is_locked(&self, node: &Node) -> bool {
-        self.top != Top::Files && self.tree.keys.is_some() && !node.unlocked.lock().contains_key(&self.tree.name)
+    pub(crate) fn is_locked(&self, buckets: &OpenBuckets) -> bool {
+        self.top != Top::Files && self.tree.keys.is_some() && !buckets.unlocked.lock().contains_key(&self.tree.name)
     }
 
     fn is_shared(&self) -> bool {
@@ -146,9 +147,10 @@ impl PastFs {
         ino == Ino::ROOT && self.top != Top::Files
     }
 
-    fn node(&self) -> FsResult<Arc<Node>> {
-        let is_served = |node: &Arc<Node>| !self.has_ended.load(Ordering::SeqCst) && !self.is_locked(node);
-        self.node.upgrade().filter(is_served).ok_or_else(|| Errno::STALE.into())
+    fn node(&self) -> FsResult<Arc<History>> {
+        let is_served =
+            |history: &Arc<History>| !self.has_ended.load(Ordering::SeqCst) && !self.is_locked(&history.buckets);
+        self.history.upgrade().filter(is_served).ok_or_else(|| Errno::STALE.into())
     }
 
     fn expect_unerased(&self, inode: &Inode) -> FsResult<()> {
@@ -161,8 +163,8 @@ impl PastFs {
         if ino == Ino::ROOT { Ok(inode) } else { self.expect_unerased(&inode).map(|()| inode) }
     }
 
-    fn new_inode(&self, node: &Node, view: Arc<View>, parent: Ino, found: PastFound) -> Result<Inode> {
-        let mut rights = view.rights.of(node, &found.stored_path, &found.entry, None)?.without_revoked();
+    fn new_inode(&self, buckets: &OpenBuckets, view: Arc<View>, parent: Ino, found: PastFound) -> Result<Inode> {
+        let mut rights = view.rights.of(buckets, &found.stored_path, &found.entry, None)?.without_revoked();
         if let Some(keys) = &view.tree.keys {
             keys.open_xattrs(&mut rights.metadata);
         }
@@ -171,11 +173,11 @@ impl PastFs {
     }
 
     /// The top folder of a tree.
-    fn top_of(&self, node: &Node, tree: PastTree, (erasures, salt): (u64, Vec<u8>)) -> Result<Inode> {
+    fn top_of(&self, history: &History, tree: PastTree, (erasures, salt): (u64, Vec<u8>)) -> Result<Inode> {
         let time = tree.moment.time.parse::<jiff::Timestamp>().unwrap_or_default();
         let time_ns = time.as_microsecond().saturating_mul(1000);
-        let (rights, found) = (tree.rights(node)?, tree.existing(node, &BucketPath::ROOT)?);
-        self.new_inode(node, Arc::new(View { tree, rights, time_ns, erasures, salt }), Ino::ROOT, found)
+        let (rights, found) = (tree.rights(&history.buckets)?, tree.existing(&history.ledger, &BucketPath::ROOT)?);
+        self.new_inode(&history.buckets, Arc::new(View { tree, rights, time_ns, erasures, salt }), Ino::ROOT, found)
     }
 
     /// The inode with this number, which is made unless the kernel knows it.
@@ -183,7 +185,7 @@ impl PastFs {
         self.inode(ino).or_else(|_unknown| make().map(Arc::new).map_err(|error| self.failed(error)))
     }
 
-    fn look_up_snapshot(&self, node: &Node, name: &OsStr) -> FsResult<Attr> {
+    fn look_up_snapshot(&self, history: &History, name: &OsStr) -> FsResult<Attr> {
         // This is read first, so that a view ends if an erasure begins meanwhile.
         let erasures = self.erasures.load(Ordering::SeqCst);
         if self.running_erasures.load(Ordering::SeqCst) > 0 {
@@ -192,15 +194,15 @@ impl PastFs {
         let listed = self.dates.lock().get(name.as_bytes()).cloned();
         let named = match listed {
             Some(snapshot) => Ok(Some(snapshot)),
-            None => Dates::of(node, &self.tree).and_then(|dates| dates.named(name.as_bytes())),
+            None => Dates::of(history, &self.tree).and_then(|dates| dates.named(name.as_bytes())),
         };
         let snapshot = named.map_err(|error| self.failed(error))?.ok_or(Errno::NOENT)?;
 
         let salt = salt_of(&snapshot, erasures);
         let ino = ino_from(&[&salt]);
         let top = self.known_or(ino, || {
-            let tree = moment::after_index(node, &self.tree, snapshot.index)?.with_keys(self.tree.keys.clone());
-            let mut top = self.top_of(node, tree, (erasures, salt))?;
+            let tree = moment::after_index(history, &self.tree, snapshot.index)?.with_keys(self.tree.keys.clone());
+            let mut top = self.top_of(history, tree, (erasures, salt))?;
             // File managers then show its date in local time.
             top.metadata.iter_mut().for_each(|metadata| metadata.mtime_ns = top.view.time_ns);
             Ok(top)
@@ -208,16 +210,16 @@ impl PastFs {
         self.remember(ino, top)
     }
 
-    fn snapshot_folders(&self, node: &Node) -> Result<Vec<Listed>> {
+    fn snapshot_folders(&self, history: &History) -> Result<Vec<Listed>> {
         let erasures = self.erasures.load(Ordering::SeqCst);
         let listed = |snapshot: &Snapshot| Listed {
-            name: history::name_of(snapshot).into(),
+            name: dates::name_of(snapshot).into(),
             ino: ino_from(&[&salt_of(snapshot, erasures)]),
             kind: stat::Kind::Directory,
         };
-        let snapshots = Dates::of(node, &self.tree)?.listed()?;
+        let snapshots = Dates::of(history, &self.tree)?.listed()?;
         let folders = snapshots.iter().rev().map(listed).collect();
-        *self.dates.lock() = snapshots.into_iter().skip(1).map(|it| (history::name_of(&it).into(), it)).collect();
+        *self.dates.lock() = snapshots.into_iter().skip(1).map(|it| (dates::name_of(&it).into(), it)).collect();
         Ok(folders)
     }
 
@@ -237,7 +239,7 @@ impl PastFs {
         let entry = &inode.found.entry;
         let size = self.tree.size_of(entry);
         let (mode, owner, mtime_ns) = match (&inode.metadata, entry.leaf()) {
-            _ if self.has_dates(ino) => (0o555, self.own_ids, crate::api::now_us().cast_signed() * 1000),
+            _ if self.has_dates(ino) => (0o555, self.own_ids, api::now_us().cast_signed() * 1000),
             (Some(listed), _) => (listed.mode, (listed.uid, listed.gid), listed.mtime_ns),
             (None, Some(leaf)) => (leaf.mode, (leaf.uid, leaf.gid), leaf.mtime_ns),
             (None, None) => (mode_of(entry), self.own_ids, inode.view.time_ns),
@@ -314,13 +316,13 @@ fn fill(content: &Verified, offset: u64, buffer: &mut [u8]) -> FsResult<()> {
 
 impl ReadFs for PastFs {
     fn lookup(&self, parent: Ino, name: &OsStr) -> FsResult<Attr> {
-        let (node, above) = (self.node()?, self.inode(parent)?);
+        let (history, above) = (self.node()?, self.inode(parent)?);
         if self.has_dates(parent) {
-            return self.look_up_snapshot(&node, name);
+            return self.look_up_snapshot(&history, name);
         }
 
         let (view, folder) = (&above.view, above.found.entry.directory_id().ok_or(Errno::NOTDIR)?);
-        let child = view.tree.child(&node, &folder, name.as_bytes()).map_err(|error| self.failed(error))?;
+        let child = view.tree.child(&history.ledger, &folder, name.as_bytes()).map_err(|error| self.failed(error))?;
         let child = child.ok_or(Errno::NOENT)?;
         let ino = ino_of(view, &folder, &child);
         let stored_path = join(&above.found.stored_path, &child.stored_name).map_err(|_| Errno::NAMETOOLONG)?;
@@ -329,8 +331,9 @@ impl ReadFs for PastFs {
         {
             return self.remember(ino, known);
         }
-        let found = view.tree.found(&node, stored_path, child.entry).map_err(|error| self.failed(error))?;
-        let inode = self.new_inode(&node, Arc::clone(view), parent, found).map_err(|error| self.failed(error))?;
+        let found = view.tree.found(&history.ledger, stored_path, child.entry).map_err(|error| self.failed(error))?;
+        let inode =
+            self.new_inode(&history.buckets, Arc::clone(view), parent, found).map_err(|error| self.failed(error))?;
         self.remember(ino, Arc::new(inode))
     }
 
@@ -338,11 +341,11 @@ impl ReadFs for PastFs {
         if !self.is_shared() || [0, self.own_ids.0].contains(&who.uid) {
             return Ok(());
         }
-        let (node, inode) = (self.node()?, self.inode(ino)?);
-        let ask = || inode.view.tree.is_admitted_now(&node, &inode.found, (who, wanted));
+        let (history, inode) = (self.node()?, self.inode(ino)?);
+        let ask = || inode.view.tree.is_admitted_now(&history, &inode.found, (who, wanted));
         // No change is recorded for the permissions of the top folder, and each path begins there.
         let is_logged_folder = inode.found.entry.is_directory() && ino != Ino::ROOT;
-        let change = node.open_bucket(&self.tree.id).and_then(|bucket| bucket.fs_at_once()?.last_change());
+        let change = history.buckets.open_bucket(&self.tree.id).and_then(|bucket| bucket.fs_at_once()?.last_change());
         let is_admitted = match change.filter(|_| is_logged_folder) {
             Some(change) => self.admitted.ask((ino, who, wanted), change, ask),
             None => ask(),
@@ -377,26 +380,29 @@ impl ReadFs for PastFs {
         if flags & libc::O_ACCMODE != libc::O_RDONLY || flags & libc::O_TRUNC != 0 {
             return Err(Errno::ROFS.into());
         }
-        let (node, inode) = (self.node()?, self.inode(ino)?);
+        let (history, inode) = (self.node()?, self.inode(ino)?);
         if self.tree.keys.is_some() && inode.found.is_foreign() {
             // The mount of the present does not open it either.
             return Err(FsError::Damaged("an encrypted file did not come through wizefs".into()));
         }
-        let content = inode.view.tree.open(&node, &inode.found).map_err(|error| self.failed(error))?;
+        let content = inode.view.tree.open(&history, &inode.found).map_err(|error| self.failed(error))?;
         let fh = self.files.insert(OpenFile { inode, content: Mutex::new(content) });
         // The kernel must not answer from its cache for a content that is gone.
         Ok(Opened { fh, backing: None, is_unchanged: self.top == Top::Files })
     }
 
     fn read(&self, fh: Fh, offset: u64, buf: &mut [u8]) -> FsResult<usize> {
-        let (node, file) = (self.node()?, self.files.get(fh)?);
+        let (history, file) = (self.node()?, self.files.get(fh)?);
         self.expect_unerased(&file.inode)?;
         let content = file.content.lock().clone();
         let count = content.size().saturating_sub(offset).min(buf.len() as u64) as usize;
         let wanted = &mut buf[..count];
         if count > 0 && fill(&content, offset, wanted).is_err() {
-            let other =
-                file.inode.view.tree.open_checked(&node, &file.inode.found, &mut |other| fill(other, offset, wanted));
+            let other = file
+                .inode
+                .view
+                .tree
+                .open_checked(&history, &file.inode.found, &mut |other| fill(other, offset, wanted));
             *file.content.lock() = other.map_err(|error| self.failed(error))?;
         }
         Ok(count)
@@ -422,17 +428,17 @@ impl ReadFs for PastFs {
     }
 
     fn opendir(&self, ino: Ino) -> FsResult<Fh> {
-        let (node, inode) = (self.node()?, self.inode(ino)?);
+        let (history, inode) = (self.node()?, self.inode(ino)?);
         let folder = inode.found.entry.directory_id().ok_or(Errno::NOTDIR)?;
         let dots = [(".", ino), ("..", inode.parent)];
         let mut listing =
             Vec::from(dots.map(|(name, ino)| Listed { name: name.into(), ino, kind: stat::Kind::Directory }));
         if self.has_dates(ino) {
-            listing.extend(self.snapshot_folders(&node).map_err(|error| self.failed(error))?);
+            listing.extend(self.snapshot_folders(&history).map_err(|error| self.failed(error))?);
             return Ok(self.folders.insert(listing));
         }
 
-        let mut children = Children::of(&node, &inode.view.tree, Some(folder));
+        let mut children = Children::of(&history.ledger, &inode.view.tree, Some(folder));
         while let Some(child) = children.next().map_err(|error| self.failed(error))? {
             let ino = ino_of(&inode.view, &folder, &child);
             listing.push(Listed { ino, kind: kind_of(&child.entry), name: child.name });

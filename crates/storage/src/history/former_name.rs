@@ -1,10 +1,9 @@
 //! Lets a path mean its file or folder at a moment at which that had another name.
 
 use super::PastTree;
-use crate::error::Result;
-use crate::node::Node;
+use wizefs_api::error::Result;
 use wizefs_fs::BucketPath;
-use wizefs_ledger::TreePath;
+use wizefs_ledger::{Ledger, TreePath};
 
 /// Two stored paths of the same file or folder.
 #[derive(Clone)]
@@ -23,23 +22,22 @@ pub(super) enum Follow {
 
 impl PastTree {
     /// If nothing was at `path`: the stored path that its present or last file or folder had at this moment.
-    pub(super) fn former_path(&self, node: &Node, path: &BucketPath) -> Result<Option<TreePath>> {
-        if self.find(node, path)?.is_some() { Ok(None) } else { self.earlier_path(node, path) }
+    pub(super) fn former_path(&self, ledger: &Ledger, path: &BucketPath) -> Result<Option<TreePath>> {
+        if self.find(ledger, path)?.is_some() { Ok(None) } else { self.earlier_path(ledger, path) }
     }
 
     /// If this tree takes `path` for another file or folder than today's: where that was at this moment.
-    pub(crate) fn other_path(&self, node: &Node, path: &BucketPath) -> Result<Option<BucketPath>> {
+    pub fn other_path(&self, ledger: &Ledger, path: &BucketPath) -> Result<Option<BucketPath>> {
         let asked = self.stored_path(path)?;
         let is_version_from_elsewhere = self.put_path.as_ref().is_some_and(|put_path| *put_path != asked);
-        if self.former.is_some() || is_version_from_elsewhere || self.find(node, path)?.is_none() {
+        if self.former.is_some() || is_version_from_elsewhere || self.find(ledger, path)?.is_none() {
             return Ok(None);
         }
-        Ok(self.earlier_path(node, path)?.map(|earlier| self.opened_path(&earlier)))
+        Ok(self.earlier_path(ledger, path)?.map(|earlier| self.opened_path(&earlier)))
     }
 
     /// The stored path that the present or last file or folder of `path` had at this moment, if that was another one.
-    fn earlier_path(&self, node: &Node, path: &BucketPath) -> Result<Option<TreePath>> {
-        let ledger = &node.ledger;
+    fn earlier_path(&self, ledger: &Ledger, path: &BucketPath) -> Result<Option<TreePath>> {
         let asked = self.stored_path(path)?;
         let Some(last) = self.past.entries_of(ledger, &asked, 1)?.pop() else {
             return Ok(None);
@@ -53,16 +51,16 @@ impl PastTree {
             },
         };
         // What was in the trash counts as deleted.
-        Ok(former?.filter(|former| *former != asked && !self.documents(node).is_in_trash(former)))
+        Ok(former?.filter(|former| *former != asked && !self.documents(ledger).is_in_trash(former)))
     }
 
     /// The same tree, in which `path` and all below it are found under their former names.
-    pub(super) fn following(self, node: &Node, path: &BucketPath, follow: Follow) -> Result<PastTree> {
+    pub(super) fn following(self, ledger: &Ledger, path: &BucketPath, follow: Follow) -> Result<PastTree> {
         let asked = self.stored_path(path)?;
         let then = match follow {
             Follow::Never => None,
-            Follow::IfMissing => self.former_path(node, path)?,
-            Follow::Always => self.earlier_path(node, path)?,
+            Follow::IfMissing => self.former_path(ledger, path)?,
+            Follow::Always => self.earlier_path(ledger, path)?,
         };
         Ok(PastTree { follow, former: then.map(|then| FormerName { asked, then }), ..self })
     }

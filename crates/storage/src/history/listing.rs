@@ -2,18 +2,17 @@
 
 use super::children::{Child, Children};
 use super::deleted::{Deleted, DeletedFiles, Fate, Group};
-use super::{PastFound, PastTree, join, kind_name, mode_of};
-use crate::api::time_of;
-use crate::api::{self, EntryState};
-use crate::error::{Error, Kind, Result};
-use crate::node::access::Action;
-use crate::node::files::order::Key;
-use crate::node::{ListQuery, Node, Order};
+use super::{History, PastFound, PastTree, join, kind_name, mode_of};
+use crate::access::Action;
+use crate::files::listing::ListQuery;
+use crate::files::order::{Key, Order};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, EntryState, time_of};
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::is_carrier;
-use wizefs_ledger::{FileOp, Logged, Removed};
+use wizefs_ledger::{FileOp, Ledger, Logged, Removed};
 
 /// The folder of a long encrypted name is removed at most this many transactions after its file.
 const CARRIER_DISTANCE: usize = 64;
@@ -23,24 +22,26 @@ impl PastTree {
     ///
     /// # Errors
     /// [`Kind::FileMissing`].
-    pub(crate) fn list(
+    pub fn list(
         &self,
-        node: &Node,
+        history: &History,
         path: &BucketPath,
         query: &ListQuery,
         order: Order,
     ) -> Result<api::PastEntries> {
-        self.check_access(node, path, Action::Look)?;
-        let top = self.existing(node, path)?;
+        self.check_access(history, path, Action::Look)?;
+        let top = self.existing(&history.ledger, path)?;
         let mut page = Page::new(query);
         let Some(folder) = top.entry.directory_id() else {
-            page.add(path.components().last().unwrap_or_default().as_bytes(), || self.listed(node, &top))?;
+            page.add(path.components().last().unwrap_or_default().as_bytes(), || self.listed(history, &top))?;
             return Ok(page.reply(self));
         };
-        self.check_access(node, path, Action::Read)?;
-        let mut children = Children::of(node, self, Some(folder));
+        self.check_access(history, path, Action::Read)?;
+        let mut children = Children::of(&history.ledger, self, Some(folder));
         let mut add = |Child { name, stored_name, entry }| {
-            page.add(&name, || self.listed(node, &self.found(node, join(&top.stored_path, &stored_name)?, entry)?))
+            page.add(&name, || {
+                self.listed(history, &self.found(&history.ledger, join(&top.stored_path, &stored_name)?, entry)?)
+            })
         };
         // The order of the ledger needs no memory.
         let mut unsorted = Vec::new();
@@ -67,39 +68,41 @@ impl PastTree {
     ///
     /// # Errors
     /// [`Kind::FileMissing`], [`Kind::NotAFile`].
-    pub(crate) fn list_deleted(
+    pub fn list_deleted(
         &self,
-        node: &Node,
+        history: &History,
         path: &BucketPath,
         query: &ListQuery,
         order: Order,
     ) -> Result<api::PastEntries> {
-        self.check_access(node, path, Action::Read)?;
-        let top = self.existing(node, path)?;
+        self.check_access(history, path, Action::Read)?;
+        let top = self.existing(&history.ledger, path)?;
         if !top.entry.is_directory() {
             return Err(Error::new(Kind::NotAFile, format!("{}/{path} is not a folder", self.name)));
         }
         let mut deleted = Vec::new();
-        for removed in self.past.removed(&node.ledger, &top.stored_path)? {
-            deleted.extend(self.deleted_child(node, removed)?.map(|found| (self.key_of(&found.0, order), found)));
+        for removed in self.past.removed(&history.ledger, &top.stored_path)? {
+            deleted.extend(
+                self.deleted_child(&history.ledger, removed)?.map(|found| (self.key_of(&found.0, order), found)),
+            );
         }
         order.arrange(&mut deleted);
         let mut page = Page::new(query);
         for (_, (Child { name, stored_name, entry }, index)) in deleted {
             let stored_path = join(&top.stored_path, &stored_name)?;
             let last_state = || -> Result<(PastFound, Option<Logged>)> {
-                let removal = self.transaction_at(node, index)?;
+                let removal = self.transaction_at(&history.ledger, index)?;
                 // A folder above it may have had another name then.
                 let path_then = removal.as_ref().and_then(removed_path).unwrap_or(&stored_path).clone();
-                Ok((self.found_at(node, index, path_then, entry.clone())?, removal))
+                Ok((self.found_at(&history.ledger, index, path_then, entry.clone())?, removal))
             };
-            if self.caller.has_account() && !self.allows(node, &last_state()?.0, Action::Find)? {
+            if self.caller.has_account() && !self.allows(history, &last_state()?.0, Action::Find)? {
                 continue;
             }
             page.add(&name, || {
                 let (found, removal) = last_state()?;
                 let deleted = removal.map(|logged| time_of(logged.time_us));
-                let mut listed = self.listed(node, &found)?;
+                let mut listed = self.listed(history, &found)?;
                 listed.entry.path = (&self.opened_path(&stored_path)).into();
                 Ok(api::PastEntry { deleted, ..listed })
             })?;
@@ -111,27 +114,27 @@ impl PastTree {
     ///
     /// # Errors
     /// [`Kind::FileMissing`] if nothing ever had that path.
-    pub(crate) fn list_deleted_files(
+    pub fn list_deleted_files(
         &self,
-        node: &Node,
+        history: &History,
         path: &BucketPath,
         query: &ListQuery,
         order: Order,
     ) -> Result<api::PastEntries> {
-        node.check_access(&self.caller, &self.name, path, Action::Look)?;
+        history.access.check_access(&self.caller, &self.name, path, Action::Look)?;
         let top = self.stored_path(path)?;
-        if !self.documents(node).is_known(&top)? {
+        if !self.documents(&history.ledger).is_known(&top)? {
             return Err(self.missing(path));
         }
 
         // The past can be listed without the bucket's disk.
-        let bucket = node.stored_bucket(&self.name).ok();
+        let bucket = history.buckets.stored_bucket(&self.name).ok();
         let fs = bucket.as_ref().and_then(|bucket| bucket.fs().ok());
         let DeletedFiles { files, temporary } =
-            self.deleted_files(node, fs.as_ref().map(|fs| fs.stored()).as_ref(), &top)?;
+            self.deleted_files(history, fs.as_ref().map(|fs| fs.stored()).as_ref(), &top)?;
         drop(fs);
 
-        let groups = Group::all_of(node, self, files)?;
+        let groups = Group::all_of(history, self, files)?;
         let mut sorted: Vec<(Key, (BucketPath, &Group, &Deleted))> = Vec::new();
         for (group, file) in groups.iter().flat_map(|group| group.files.iter().map(move |(_, file)| (group, file))) {
             let path = self.opened_path(&file.path);
@@ -147,7 +150,7 @@ impl PastTree {
 
         let mut page = Page::new(query);
         for (_, (path, group, file)) in sorted {
-            page.add(path.as_bytes(), || self.listed_as_deleted(node, group, file))?;
+            page.add(path.as_bytes(), || self.listed_as_deleted(history, group, file))?;
         }
 
         let newest = groups.iter().take(if query.skip == 0 { query.n.unwrap_or(usize::MAX) } else { 0 });
@@ -155,40 +158,40 @@ impl PastTree {
         Ok(api::PastEntries { temporary: Some(temporary), groups, ..page.reply(self) })
     }
 
-    fn listed_as_deleted(&self, node: &Node, group: &Group, file: &Deleted) -> Result<api::PastEntry> {
-        let mut listed = self.listed(node, &file.found)?;
+    fn listed_as_deleted(&self, history: &History, group: &Group, file: &Deleted) -> Result<api::PastEntry> {
+        let mut listed = self.listed(history, &file.found)?;
         listed.entry.path = (&self.opened_path(&file.path)).into();
         listed.in_trash = file.fate == Fate::InTrash;
         listed.missing = file.fate == Fate::Missing;
         listed.name_in_use = file.is_name_in_use;
         listed.group = Some(group.id());
         if !listed.missing {
-            let removal = self.transaction_at(node, file.index)?;
+            let removal = self.transaction_at(&history.ledger, file.index)?;
             listed.deleted = removal.map(|removal| time_of(removal.time_us));
         }
         Ok(listed)
     }
 
     /// A removed entry as its owner knows it, and the index of its removal.
-    fn deleted_child(&self, node: &Node, removed: Removed) -> Result<Option<(Child, u64)>> {
+    fn deleted_child(&self, ledger: &Ledger, removed: Removed) -> Result<Option<(Child, u64)>> {
         let Removed { name, entry, mut index, .. } = removed;
         let Some(keys) = &self.keys else { return Ok(Some((Child { stored_name: name.clone(), name, entry }, index))) };
         for _ in 0..if is_carrier(&name) { CARRIER_DISTANCE } else { 1 } {
-            if let Some(child) = self.opened_child(node, keys, index, (name.clone(), entry.clone()))? {
+            if let Some(child) = self.opened_child(ledger, keys, index, (name.clone(), entry.clone()))? {
                 // The folder of a long name is also removed after a rename.
-                let logged = self.transaction_at(node, index)?;
+                let logged = self.transaction_at(ledger, index)?;
                 let was_moved = is_carrier(&name) && logged.as_ref().and_then(removed_path).is_none();
                 return Ok((!was_moved).then_some((child, index)));
             }
-            let Some(earlier) = self.past.last_before(&node.ledger, index)? else { break };
+            let Some(earlier) = self.past.last_before(ledger, index)? else { break };
             index = earlier;
         }
         Ok(None)
     }
 
-    fn listed(&self, node: &Node, found: &PastFound) -> Result<api::PastEntry> {
+    fn listed(&self, history: &History, found: &PastFound) -> Result<api::PastEntry> {
         let (entry, txid) = (&found.entry, found.entry.content_txid());
-        let logged = node.logged(&txid)?;
+        let logged = history.chain.logged(&txid)?;
         let recorded = logged.as_ref().map(|logged| time_of(logged.time_us));
         let modified = entry.leaf().and_then(|leaf| jiff::Timestamp::from_nanosecond(leaf.mtime_ns.into()).ok());
         let state = if found.is_foreign() { EntryState::Foreign } else { EntryState::Recorded };
@@ -207,10 +210,10 @@ impl PastTree {
             ranges: Vec::new(),
             target: self.target_of(entry).map(|target| api::text_and_bytes(&target).0),
         };
-        if !found.entry.is_directory() && !self.allows(node, found, Action::Read)? {
+        if !found.entry.is_directory() && !self.allows(history, found, Action::Read)? {
             entry.hide_content();
         }
-        let kept = self.has_content(node, found)?;
+        let kept = self.has_content(history, found)?;
         Ok(api::PastEntry {
             entry,
             txid: txid.to_string(),

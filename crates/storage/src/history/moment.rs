@@ -1,19 +1,21 @@
 //! Finds the bucket, and the position in its history, that a name and a WHEN mean.
 
-use super::{PastTree, put_in};
-use crate::api;
-use crate::api::time_of;
-use crate::clock::MINUTE;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
-use crate::node::buckets::conf::bucket_id;
-use crate::node::snapshots::{Record, Snapshots};
-use crate::node::versions::{Versions, unwatched};
-use crate::when::When;
+use super::{History, PastTree};
+use crate::access::Caller;
+use crate::buckets::OpenBuckets;
+use crate::buckets::encryption::is_here;
+use crate::buckets::waiting::record;
+use crate::chain::{has_pending, ledger_with_pending};
+use crate::documents::put_in;
+use crate::repositories::unwatched;
+use crate::snapshots::Snapshots;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_api::clock::MINUTE;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::when::When;
+use wizefs_api::{self as api, time_of};
 use wizefs_fs::{BucketPath, Level};
 use wizefs_ledger::{Block, BucketId, Ledger, Lifetime, Logged, Past, TxId};
 
@@ -21,7 +23,7 @@ pub(super) type Progress<'a> = dyn FnMut(api::Progress) -> ControlFlow<()> + 'a;
 
 /// What must be final before a question is answered that may concern the present.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Scope<'a> {
+pub enum Scope<'a> {
     /// The finished saves at or below a path. Open files elsewhere cost nothing.
     Saves(&'a BucketPath),
     /// The whole bucket, with its open files.
@@ -30,21 +32,21 @@ pub(crate) enum Scope<'a> {
 
 impl<'a> Scope<'a> {
     /// A question about one path starts no snapshot.
-    pub(crate) fn of(path: &'a BucketPath) -> Scope<'a> {
+    pub fn of(path: &'a BucketPath) -> Scope<'a> {
         if path.is_root() { Scope::Snapshot } else { Scope::Saves(path) }
     }
 
-    pub(crate) fn make_final(self, node: &Node, name: &BucketName) -> Result<()> {
+    pub(crate) fn make_final(self, buckets: &OpenBuckets, name: &BucketName) -> Result<()> {
         match self {
-            Scope::Saves(path) => node.make_final(name, path, Level::Saves),
-            Scope::Snapshot => record(node, name),
+            Scope::Saves(path) => buckets.make_final(name, path, Level::Saves),
+            Scope::Snapshot => record(buckets, name),
         }
     }
 }
 
 /// What happens to the changes that cannot become final for now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Pending {
+pub enum Pending {
     /// They are part of the past.
     Included,
     /// The history ends before them.
@@ -55,7 +57,7 @@ pub(crate) enum Pending {
 
 /// The bucket that had this name at WHEN, without keys.
 pub(super) fn locate(
-    node: &Node,
+    history: &History,
     caller: &Caller,
     (name, scope): (&BucketName, Scope<'_>),
     (when, pending): (&str, Pending),
@@ -63,47 +65,45 @@ pub(super) fn locate(
 ) -> Result<PastTree> {
     let when = When::parse(when)?;
     let mut find = |pending: Pending| {
-        let ledger = if pending == Pending::LeftOut { Arc::clone(&node.ledger) } else { ledger_with_pending(node)? };
-        Search { node, caller, ledger: &ledger, name, progress }.find(&when)
+        let ledger = if pending == Pending::LeftOut {
+            Arc::clone(&history.ledger)
+        } else {
+            ledger_with_pending(&history.chain)?
+        };
+        Search { history, caller, ledger: &ledger, name, progress }.find(&when)
     };
 
     let tree = match &when {
-        When::Now => scope.make_final(node, name).and_then(|()| find(pending))?,
+        When::Now => scope.make_final(&history.buckets, name).and_then(|()| find(pending))?,
         When::Block(_) => find(pending)?,
         When::Transaction(digits) | When::Before(digits) => {
-            if is_pending(node, digits)? {
-                node.seal_unless_stalled()?;
+            if is_pending(&history.ledger, digits)? {
+                history.chain.seal_unless_stalled()?;
             }
             find(pending)?
         }
         When::Time(time) => match find(pending)? {
-            tree if may_lack_changes(node, &tree, microseconds(*time))? => {
-                scope.make_final(node, name).and_then(|()| find(pending))?
+            tree if may_lack_changes(history, &tree, microseconds(*time))? => {
+                scope.make_final(&history.buckets, name).and_then(|()| find(pending))?
             }
             tree => tree,
         },
     };
 
     match pending {
-        Pending::Refused if tree.moment.is_pending => Err(not_final(node)),
-        Pending::Refused if tree.past.end() > node.ledger.size() => find(Pending::LeftOut),
+        Pending::Refused if tree.moment.is_pending => Err(not_final(&history.ledger)),
+        Pending::Refused if tree.past.end() > history.ledger.size() => find(Pending::LeftOut),
         _ => Ok(tree),
     }
 }
 
-/// The ledger, with positions for its pending transactions if those cannot become final.
-pub(crate) fn ledger_with_pending(node: &Node) -> Result<Arc<Ledger>> {
-    let preview = if node.is_stalled() { node.ledger.preview()? } else { None };
-    Ok(preview.unwrap_or_else(|| Arc::clone(&node.ledger)))
-}
-
-fn is_pending(node: &Node, digits: &str) -> Result<bool> {
-    let found = node.ledger.transactions_beginning(digits)?;
+fn is_pending(ledger: &Ledger, digits: &str) -> Result<bool> {
+    let found = ledger.transactions_beginning(digits)?;
     Ok(found.iter().any(|logged| logged.index.is_none()))
 }
 
-fn not_final(node: &Node) -> Error {
-    let block = node.ledger.tip().header.height;
+fn not_final(ledger: &Ledger) -> Error {
+    let block = ledger.tip().header.height;
     let hint = format!("--at {block} is the last final moment; wizefs problems names the cause");
     Error::new(Kind::NotFinal, "that moment has changes that are not final yet").hint(hint)
 }
@@ -113,55 +113,48 @@ fn microseconds(time: jiff::Timestamp) -> u64 {
 }
 
 /// Whether the tree of a time may still get changes that were not recorded when it was found.
-fn may_lack_changes(node: &Node, tree: &PastTree, time_us: u64) -> Result<bool> {
+fn may_lack_changes(history: &History, tree: &PastTree, time_us: u64) -> Result<bool> {
     // Those can only follow the last one.
-    let last = tree.past.last_before(&node.ledger, tree.past.end())?;
+    let last = tree.past.last_before(&history.ledger, tree.past.end())?;
     let is_newest = last < Some(tree.end);
     // Only the next snapshot knows which files were being written then.
-    let is_unknown = match tree.snapshots(node).latest()? {
+    let is_unknown = match tree.snapshots(&history.ledger).latest()? {
         Some(latest) => latest.index < tree.end || latest.time_us <= time_us,
-        None => Versions::of(node).mode(&tree.id) != api::VersionsMode::Off,
+        None => history.repositories.mode(&tree.id) != api::VersionsMode::Off,
     };
-    let may_have_changes = node.open_bucket(&tree.id).is_some() || has_pending(node, &tree.id);
+    let may_have_changes = history.buckets.open_bucket(&tree.id).is_some() || has_pending(&history.ledger, &tree.id);
     Ok((is_newest || is_unknown) && may_have_changes)
 }
 
 /// The same bucket after the transaction with this index.
-pub(super) fn after_index(node: &Node, tree: &PastTree, index: u64) -> Result<PastTree> {
-    let mut search =
-        Search { node, caller: &tree.caller, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched };
+pub(super) fn after_index(history: &History, tree: &PastTree, index: u64) -> Result<PastTree> {
+    let mut search = Search {
+        history,
+        caller: &tree.caller,
+        ledger: tree.ledger(&history.ledger),
+        name: &tree.name,
+        progress: &mut unwatched,
+    };
     let past = search.index(&tree.id)?;
     search.tree_after(past, &search.logged(index)?)
 }
 
 /// The same bucket after one of its transactions.
-pub(super) fn after_transaction(node: &Node, tree: &PastTree, txid: &TxId) -> Result<PastTree> {
-    Search { node, caller: &tree.caller, ledger: tree.ledger(node), name: &tree.name, progress: &mut unwatched }
-        .after_transaction(&txid.to_string())
-}
-
-/// Whether this is the bucket that has this name on this machine now.
-pub(super) fn is_here(node: &Node, name: &BucketName, id: &BucketId) -> bool {
-    node.conf(name).and_then(|conf| bucket_id(&conf)).is_ok_and(|present| present == *id)
-}
-
-/// Make the present state of a whole bucket final.
-pub(crate) fn record(node: &Node, name: &BucketName) -> Result<()> {
-    node.make_final(name, &BucketPath::ROOT, Level::Snapshot)
-}
-
-pub(crate) fn has_pending(node: &Node, id: &BucketId) -> bool {
-    node.ledger.pending_changes(u64::MAX).iter().any(|(bucket, _)| bucket == id)
-}
-
-pub(crate) fn has_pending_snapshot(node: &Node, id: &BucketId) -> bool {
-    node.ledger.pending_from(0).iter().any(|(_, _, transaction)| Record::stated_in(transaction, id).is_some())
+pub(super) fn after_transaction(history: &History, tree: &PastTree, txid: &TxId) -> Result<PastTree> {
+    Search {
+        history,
+        caller: &tree.caller,
+        ledger: tree.ledger(&history.ledger),
+        name: &tree.name,
+        progress: &mut unwatched,
+    }
+    .after_transaction(&txid.to_string())
 }
 
 /// Every bucket that had this name and that the caller may see, and the one that had it last at the end. There is at least one.
 pub(super) fn lifetimes(ledger: &Ledger, caller: &Caller, name: &BucketName) -> Result<Vec<Lifetime>> {
     let mut all = ledger.buckets_ever_named(name.as_str())?;
-    let may_be_mail = caller.is_kept_from_mail() && crate::node::buckets::conf::has_mail_name(name);
+    let may_be_mail = caller.is_kept_from_mail() && crate::catalog::conf::has_mail_name(name);
     let sees_deleted = caller.sees_deleted_buckets() && !may_be_mail;
     all.retain(|lifetime| lifetime.deleted.is_none() || sees_deleted);
     if all.is_empty() {
@@ -171,7 +164,7 @@ pub(super) fn lifetimes(ledger: &Ledger, caller: &Caller, name: &BucketName) -> 
 }
 
 struct Search<'a, 'p> {
-    node: &'a Node,
+    history: &'a History,
     caller: &'a Caller,
     /// That of the node, or its preview.
     ledger: &'a Ledger,
@@ -199,7 +192,7 @@ impl Search<'_, '_> {
 
     /// The moment after the transaction with this index, and after the changes of metadata that followed it until a time.
     fn tree_until(&self, past: Past, index: u64, time_us: u64) -> Result<PastTree> {
-        let snapshots = Snapshots::in_past(self.node, &past);
+        let snapshots = Snapshots::in_past(&self.history.ledger, &past);
         let mut last = index;
         // The first snapshot with this tree stands for the transaction itself.
         let mut next = snapshots.position(index + 1)?.snapshot().map(|first| first.index.max(index) + 1);
@@ -218,12 +211,13 @@ impl Search<'_, '_> {
 
     /// Under stake, a copy outlasts its bucket, and any member may take the name. Its files must not pass for those of the copy.
     fn refuse_namesake(&mut self, present: &Past) -> Result<()> {
-        let (node, name) = (self.node, self.name);
-        if !node.ledger.has_strangers() || is_here(node, name, &present.bucket()) {
+        let name = self.name;
+        if !self.history.ledger.has_strangers() || is_here(&self.history.catalog, name, &present.bucket()) {
             return Ok(());
         }
-        let copied =
-            lifetimes(self.ledger, self.caller, name)?.into_iter().find(|lifetime| is_here(node, name, &lifetime.id));
+        let copied = lifetimes(self.ledger, self.caller, name)?
+            .into_iter()
+            .find(|lifetime| is_here(&self.history.catalog, name, &lifetime.id));
         let Some(Lifetime { id, deleted: Some(deletion), .. }) = copied else { return Ok(()) };
         let past = self.index(&id)?;
         let text = format!("{name} is another bucket now, and this machine has a copy of the deleted one");
@@ -232,8 +226,8 @@ impl Search<'_, '_> {
     }
 
     fn after_block(&mut self, height: u64) -> Result<PastTree> {
-        let Some(Block { header, .. }) = self.node.ledger.block(height)? else {
-            let newest = self.node.ledger.tip().header.height;
+        let Some(Block { header, .. }) = self.history.ledger.block(height)? else {
+            let newest = self.history.ledger.tip().header.height;
             let error = Error::new(Kind::Usage, format!("block {height} is in the future: the newest is {newest}"));
             return Err(error.hint("a number is a block; write a date as 2026-03-31, and a span as 2h or 3d"));
         };
@@ -292,7 +286,7 @@ impl Search<'_, '_> {
 
     /// Whether a time means the tree at a position.
     fn reads_back(&self, past: &Past, time_us: u64, end: u64) -> Result<bool> {
-        match past.end_at_time(&self.node.ledger, time_us)? {
+        match past.end_at_time(&self.history.ledger, time_us)? {
             Some(meant) => Ok(self.last_before(past, meant)? == self.last_before(past, end)?),
             None => Ok(false),
         }
@@ -306,7 +300,7 @@ impl Search<'_, '_> {
             return Err(error.hint("give more digits; --json prints all of them"));
         }
         if found.first().is_some_and(|logged| logged.index.is_none()) {
-            return Err(not_final(self.node));
+            return Err(not_final(&self.history.ledger));
         }
         let Some((index, logged)) = found.pop().and_then(|logged| Some((logged.index?, logged))) else {
             let error = Error::new(Kind::NotFound, format!("there is no transaction {digits}"));
@@ -349,8 +343,8 @@ impl Search<'_, '_> {
 
     /// Bring the index of a bucket's past up to date.
     fn index(&mut self, id: &BucketId) -> Result<Past> {
-        let Search { node, ledger, progress, .. } = self;
-        let mut report = |done| match node.is_stopping() {
+        let Search { history, ledger, progress, .. } = self;
+        let mut report = |done| match history.runner.is_stopping() {
             true => ControlFlow::Break(()),
             false => progress(api::Progress { files: done, bytes: 0 }),
         };
@@ -382,7 +376,7 @@ impl Search<'_, '_> {
         let index = logged.index.unwrap_or_default();
         let header = self.block_of(index)?.header;
         let is_within_block = self.last_before(&past, header.log_size)? > index;
-        let last_block = self.node.ledger.tip().header.height;
+        let last_block = self.history.ledger.tip().header.height;
         let is_pending = header.height > last_block;
         let time = time_of(logged.time_us);
         // The id of a put would mean more than this moment: it also names a version of its file under any later name.
@@ -398,17 +392,17 @@ impl Search<'_, '_> {
     }
 
     fn tree(&self, past: Past, end: u64, mut moment: api::Moment) -> Result<PastTree> {
-        let snapshots = Snapshots::in_past(self.node, &past);
+        let snapshots = Snapshots::in_past(&self.history.ledger, &past);
         let position = snapshots.position(end)?;
         moment.has_existed = snapshots.has_existed(&position)?;
         if let Some(nearest) = position.snapshot().or(position.before.as_ref()) {
-            let mut snapshot = snapshots.describe(self.name, nearest)?;
+            let mut snapshot = snapshots.describe(&self.history.buckets, self.name, nearest)?;
             snapshot.unsure.retain(|_| !self.caller.has_account());
             moment.snapshot = Some(snapshot);
         }
 
-        if let Some(last) = past.last_before(&self.node.ledger, end)? {
-            moment.block_time = self.node.deviating_block_time(&self.logged(last)?)?;
+        if let Some(last) = past.last_before(&self.history.ledger, end)? {
+            moment.block_time = self.history.chain.deviating_block_time(&self.logged(last)?)?;
         }
 
         let second = moment.time.parse().map_or(0, |time: jiff::Timestamp| time.as_second().unsigned_abs());
@@ -431,7 +425,7 @@ impl Search<'_, '_> {
 
     /// The index of the bucket's last transaction before a position that is after its creation.
     fn last_before(&self, past: &Past, end: u64) -> Result<u64> {
-        past.last_before(&self.node.ledger, end)?.ok_or_else(|| lacking(end))
+        past.last_before(&self.history.ledger, end)?.ok_or_else(|| lacking(end))
     }
 
     fn logged(&self, index: u64) -> Result<Logged> {

@@ -18,27 +18,26 @@ mod recheck;
 mod steps;
 mod workers;
 
-pub(crate) use export::Export;
+pub use export::Export;
 
-use super::{PastFound, PastTree, Scope, is_unhashed};
-use crate::api::{self, RestoreLine};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, is_below};
-use crate::node::Node;
-use crate::node::OpenBucket;
-use crate::node::access::{Action, Caller, Disk};
-use crate::node::copies::Copies;
-use crate::node::exclusions::Exclusions;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::files::replaced::Replaced;
-use crate::node::health::mass_changes;
-use crate::node::snapshots::{self, RightsAt, Sources};
-use crate::node::versions::{Protection, Versions};
+use super::{History, PastFound, PastTree, Scope, is_unhashed, mass_changes};
+use crate::access::{Action, Caller, Disk};
+use crate::buckets::open_bucket::OpenBucket;
+use crate::buckets::replaced::Replaced;
+use crate::buckets::rights::RightsAt;
+use crate::buckets::rights::source::Sources;
+use crate::buckets::snapshots;
+use crate::exclusions::Exclusions;
+use crate::ledger_paths::tree_path;
+use crate::repositories::Protection;
 use compare::Place;
 use footprint::{Footprint, Selection};
 use plan::Plan;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, is_below};
+use wizefs_api::{self as api, RestoreLine};
 use wizefs_fs::cipher::is_carrier;
 use wizefs_fs::sealed::KEY_FILE;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose, Restoring};
@@ -48,22 +47,22 @@ use workers::Meter;
 const OTHERS_DELETED: &str = "it has had other files, which restore --deleted brings back";
 
 /// Gets the lines of a restore. It breaks if nobody reads them any more.
-type Report<'a> = &'a mut dyn FnMut(RestoreLine) -> ControlFlow<()>;
+pub type Report<'a> = &'a mut dyn FnMut(RestoreLine) -> ControlFlow<()>;
 
 /// A request to bring something back.
-pub(crate) struct Restore<'a> {
-    pub(crate) node: &'a Node,
-    pub(crate) caller: &'a Caller,
-    pub(crate) name: &'a BucketName,
-    pub(crate) path: &'a BucketPath,
-    pub(crate) query: &'a api::RestoreQuery,
+pub struct Restore<'a> {
+    pub history: &'a History,
+    pub caller: &'a Caller,
+    pub name: &'a BucketName,
+    pub path: &'a BucketPath,
+    pub query: &'a api::RestoreQuery,
     /// With `deleted`: the files that are wanted. If there are none, that is all.
-    pub(crate) chosen: &'a [BucketPath],
+    pub chosen: &'a [BucketPath],
 }
 
 /// A restore that has its moment and its open bucket.
 struct Job<'a> {
-    node: &'a Node,
+    history: &'a History,
     caller: &'a Caller,
     query: &'a api::RestoreQuery,
     protection: &'a Protection,
@@ -91,26 +90,27 @@ impl Restore<'_> {
     /// # Errors
     /// Before anything is changed, unless it is forced: [`Kind::NotKept`], [`Kind::Busy`], and [`Kind::FileExists`] for bytes that
     /// would be lost. The hint of a later failure says how to undo what was done.
-    pub(crate) fn run(&self, report: Report<'_>) -> Result<api::Restored> {
-        let (node, name) = (self.node, self.name);
-        Copies::of(node).wait_until_writable(name)?;
-        node.check_access(self.caller, name, self.path, Action::Look)?;
-        let bucket = node.bucket(name).map_err(|error| match error.kind {
+    pub fn run(&self, report: Report<'_>) -> Result<api::Restored> {
+        let name = self.name;
+        self.history.copy_progress.wait_until_writable(name)?;
+        self.history.access.check_access(self.caller, name, self.path, Action::Look)?;
+        let bucket = self.history.buckets.bucket(name).map_err(|error| match error.kind {
             Kind::BucketUnknown => error.hint("--to DIR restores the files of a deleted bucket, if they are kept"),
             _ => error,
         })?;
-        let protection = Versions::of(node).protect_for_restore(&bucket.id);
+        let protection = self.history.repositories.protect_for_restore(&bucket.id);
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
         let then = self.tree(&mut progress)?;
         expect_same_bucket(&then, &bucket.id)?;
 
         let (mut job, mut fs) = self.job(&bucket, &protection, then, true, &mut progress)?;
-        let (mut plan, mut top) = Meter::watch(node, &mut progress, |meter| job.plan_for(&job.path, meter))?;
+        let (mut plan, mut top) =
+            Meter::watch(&self.history.runner, &mut progress, |meter| job.plan_for(&job.path, meter))?;
         if !plan.to_keep.is_empty() && !self.query.dry_run {
             job.keep_unrecorded(&plan.to_keep);
             drop(fs);
             (job, fs) = self.job(&bucket, &protection, job.then, false, &mut progress)?;
-            (plan, top) = Meter::watch(node, &mut progress, |meter| job.plan_for(&job.path, meter))?;
+            (plan, top) = Meter::watch(&self.history.runner, &mut progress, |meter| job.plan_for(&job.path, meter))?;
         }
         // Getting files back is the way out of a disk that ransomware has filled.
         let _reserve = job.files.use_reserve();
@@ -126,7 +126,7 @@ impl Restore<'_> {
             drop(fs);
             return self.finish(&job, &mut planned, &mut progress).map(|()| planned);
         }
-        let saved = Replaced::new(node, name)?;
+        let saved = Replaced::new(&self.history.buckets, name)?;
         let only_copies = &plan.steps.only_copies;
         only_copies.iter().try_for_each(|path| saved.save(&job.stored, path)).inspect_err(|_| saved.discard())?;
         let mark = api::Beginning::after(&job.now.moment).mark();
@@ -140,9 +140,11 @@ impl Restore<'_> {
             return Err(workers::stopped());
         }
         let mut progress = |progress| report(RestoreLine::Progress { progress, plan: None });
-        let (taken, finished) = mass_changes::exempting(node, name, || {
-            let _marked = crate::who::restoring_after(mark).act();
-            let taken = Meter::watch(node, &mut progress, |meter| job.take_all(&plan.steps, meter, &mut result));
+        let (taken, finished) = mass_changes::exempting(self.history, name, || {
+            let _marked = crate::chain::attribution::restoring_after(mark).act();
+            let taken = Meter::watch(&self.history.runner, &mut progress, |meter| {
+                job.take_all(&plan.steps, meter, &mut result)
+            });
             drop(fs);
             (taken, self.finish(&job, &mut result, &mut progress))
         });
@@ -155,7 +157,7 @@ impl Restore<'_> {
         if let Some(first) = result.skipped.first_mut() {
             first.problem = with_saved(std::mem::take(&mut first.problem));
         }
-        node.forget_findings(name, &job.put_right(&plan, &result));
+        self.history.buckets.forget_findings(name, &job.put_right(&plan, &result));
         Ok(result)
     }
 
@@ -168,12 +170,12 @@ impl Restore<'_> {
         may_keep: bool,
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<(Job<'j>, impl Sized + use<'j>)> {
-        let Restore { node, name, .. } = *self;
+        let Restore { history, name, .. } = *self;
         if let Scope::Snapshot = self.scope(bucket) {
             // An undo needs the present owners and ACLs.
-            snapshots::request(node, Some(name));
+            snapshots::request(&history.buckets, Some(name));
         }
-        let now = PastTree::at(node, self.caller, (name, self.scope(bucket)), "now", progress)?;
+        let now = PastTree::at(history, self.caller, (name, self.scope(bucket)), "now", progress)?;
 
         let fs = bucket.fs()?;
         let files = Restoring::of(&fs).map_err(|error| Error::cannot("restore", name, self.path, error))?;
@@ -184,11 +186,11 @@ impl Restore<'_> {
             _ => self.path.clone(),
         };
         let job = Job {
-            node,
+            history,
             caller: self.caller,
             query: self.query,
             protection,
-            rights: then.rights(node)?,
+            rights: then.rights(&history.buckets)?,
             sources: Sources::default(),
             exclusions: self.exclusions(&then)?,
             path,
@@ -205,11 +207,11 @@ impl Restore<'_> {
 
     /// None apply to a restore of an excluded path, of files that were deleted before their exclusion, or to an undo.
     fn exclusions(&self, then: &PastTree) -> Result<Exclusions> {
-        let exclusions = then.exclusions(self.node)?;
+        let exclusions = then.exclusions(&self.history.ledger)?;
         if exclusions.last_change().is_none() {
             return Ok(exclusions);
         }
-        let is_folder = then.find(self.node, self.path)?.is_some_and(|top| top.entry.is_directory());
+        let is_folder = then.find(&self.history.ledger, self.path)?.is_some_and(|top| top.entry.is_directory());
         let is_named = exclusions.covered_then_or_now(then.end, then.stored_path(self.path)?.as_bytes(), is_folder);
         Ok(if is_named || self.query.deleted || self.query.undo.is_some() { Exclusions::default() } else { exclusions })
     }
@@ -229,13 +231,14 @@ impl Restore<'_> {
         (then, now): (&PastTree, &PastTree),
         (disk, files): (&AnyBucket, &Restoring),
     ) -> Result<Option<Footprint>> {
-        let Restore { node, path, query, .. } = *self;
+        let Restore { history, path, query, .. } = *self;
         if let Some(account) = &query.by {
-            return Footprint::of(node, account, then, now).map(Some);
+            return Footprint::of(history, account, then, now).map(Some);
         }
         if let Some(mark) = query.undo {
             let top_folder = files.metadata(&BucketPath::ROOT)?;
-            return Footprint::of_restore(node, (then, now), (api::Beginning::of(mark), path), &top_folder).map(Some);
+            return Footprint::of_restore(history, (then, now), (api::Beginning::of(mark), path), &top_folder)
+                .map(Some);
         }
         if !query.deleted {
             return Ok(None);
@@ -248,7 +251,7 @@ impl Restore<'_> {
             None => Selection::Paths(self.chosen),
         };
         let since = if query.at.is_some() { then.end } else { 0 };
-        Footprint::of_deleted(node, (now, disk), (path, selection), since).map(Some)
+        Footprint::of_deleted(history, (now, disk), (path, selection), since).map(Some)
     }
 
     /// Make the changes final, and add those of other programs to `result`.
@@ -259,17 +262,17 @@ impl Restore<'_> {
         progress: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
     ) -> Result<()> {
         job.stored.request_snapshot();
-        let Restore { node, name, .. } = *self;
-        let synced = match self.scope(&*node.bucket(name)?) {
-            Scope::Snapshot if node.is_stalled() => node.sync_unsealed(name).map(drop),
-            Scope::Snapshot => node.sync(Some(name), false).map(drop),
-            Scope::Saves(_) if node.is_stalled() => Ok(()),
-            Scope::Saves(_) => node.sync_path(name, &job.path),
+        let Restore { history, name, .. } = *self;
+        let synced = match self.scope(&*history.buckets.bucket(name)?) {
+            Scope::Snapshot if history.chain.is_stalled() => history.files.sync_unsealed(name).map(drop),
+            Scope::Snapshot => history.files.sync(Some(name), false).map(drop),
+            Scope::Saves(_) if history.chain.is_stalled() => Ok(()),
+            Scope::Saves(_) => history.files.sync_path(name, &job.path),
         };
         // The result says what is not final.
         synced.or_else(|error| if error.kind == Kind::NotFinal { Ok(()) } else { Err(error) })?;
 
-        let after = PastTree::at(node, self.caller, (name, Scope::Saves(&job.path)), "now", progress)?;
+        let after = PastTree::at(history, self.caller, (name, Scope::Saves(&job.path)), "now", progress)?;
         result.is_pending = after.moment.is_pending;
         job.recheck(&job.path, &after, result)
     }
@@ -281,17 +284,18 @@ impl Restore<'_> {
             return Ok(());
         }
         if self.query.by.is_none() {
-            result.other_path = then.other_path(self.node, self.path)?.map(|path| (&path).into());
+            result.other_path = then.other_path(&self.history.ledger, self.path)?.map(|path| (&path).into());
         }
-        if let Some(top) = then.find(self.node, self.path)? {
+        if let Some(top) = then.find(&self.history.ledger, self.path)? {
             result.is_folder = top.entry.is_directory();
             if !result.is_folder {
-                result.journals = journals::of_file(self.node, then, now.filter(|_| !top.was_open), self.path)?;
+                result.journals =
+                    journals::of_file(&self.history.ledger, then, now.filter(|_| !top.was_open), self.path)?;
             }
-            if result.is_folder && self.query.at.is_none() && then.lacks_deleted(self.node, self.path)? {
+            if result.is_folder && self.query.at.is_none() && then.lacks_deleted(self.history, self.path)? {
                 result.inexact.push(api::Inexact { path: self.path.into(), problem: OTHERS_DELETED.to_owned() });
             }
-            if !top.was_open && then.is_partial(self.node, &top)? {
+            if !top.was_open && then.is_partial(&self.history.ledger, &top)? {
                 result.were_open.push(self.path.into());
             }
         }
@@ -316,7 +320,7 @@ impl Job<'_> {
     fn wanted_at(&self, path: &BucketPath) -> Result<Option<Option<PastFound>>> {
         match &self.footprint {
             Some(footprint) => Ok(footprint.wanted.get(self.then.stored_path(path)?.as_bytes()).cloned()),
-            None => self.then.find(self.node, path).map(Some),
+            None => self.then.find(&self.history.ledger, path).map(Some),
         }
     }
 
@@ -326,13 +330,14 @@ impl Job<'_> {
         let mut left_out: Vec<(BucketPath, Error)> = Vec::new();
         for stored in self.footprint.iter().flat_map(|footprint| &footprint.of_namesakes) {
             let why = "it was in a deleted folder of the same name; restore it by its own path if it belongs here";
-            left_out.push((crate::name::bucket_path(stored.as_bytes())?, Error::new(Kind::FileExists, why)));
+            left_out.push((wizefs_api::name::bucket_path(stored.as_bytes())?, Error::new(Kind::FileExists, why)));
         }
 
         let Some(wanted) = self.wanted_at(path)? else {
             return Ok((Plan { skipped: left_out, ..Plan::default() }, path.clone()));
         };
-        let wanted = wanted.map(|found| self.then.with_last_attributes(self.node, path, found)).transpose()?;
+        let wanted =
+            wanted.map(|found| self.then.with_last_attributes(&self.history.ledger, path, found)).transpose()?;
         let place = self.place(stored.as_bytes(), wanted)?;
         let mut missing = Vec::new();
         let top = match (&place.wanted, place.path.split_last()) {
@@ -375,9 +380,9 @@ impl Job<'_> {
             let stored_path = tree_path(&folder)?;
             // A version says nothing about its folders. They may have had other names and permissions then.
             let is_in_moment = self.then.put_path.is_none()
-                && self.then.entry(self.node, &stored_path)?.is_some_and(|entry| entry.is_directory());
+                && self.then.entry(&self.history.ledger, &stored_path)?.is_some_and(|entry| entry.is_directory());
             let tree = if is_in_moment { &self.then } else { &self.now };
-            let place = self.place(folder.as_bytes(), Some(tree.last_folder(self.node, stored_path)?))?;
+            let place = self.place(folder.as_bytes(), Some(tree.last_folder(&self.history.ledger, stored_path)?))?;
             match &place.found {
                 None => missing.push(place),
                 Some(found) if found.kind == FoundKind::Directory => break,
@@ -502,7 +507,10 @@ fn empty_result(then: &PastTree, query: &api::RestoreQuery) -> api::Restored {
         other_path: None,
         is_pending: false,
         undo: None,
-        undo_by: query.by.as_ref().and_then(|_| crate::who::describe_client(then.caller.actor()).account()),
+        undo_by: query
+            .by
+            .as_ref()
+            .and_then(|_| crate::chain::attribution::describe_client(then.caller.actor()).account()),
         undo_path: (&BucketPath::ROOT).into(),
         not_undone: 0,
         dry_run: query.dry_run,
@@ -535,20 +543,25 @@ fn refuse(problems: Vec<(String, Error)>) -> Result<()> {
     let mut sorted: Vec<_> = problems.iter().collect();
     sorted.sort_by_key(|(_, error)| api::Skipped::rank(error.kind));
     let named: Vec<_> = sorted.iter().map(|(path, error)| format!("{path}: {error}")).collect();
-    Err(Error { hint, ..Error::new(first.kind, format!("nothing was restored: {}", crate::error::listed(&named))) })
+    Err(Error {
+        hint,
+        ..Error::new(first.kind, format!("nothing was restored: {}", wizefs_api::error::listed(&named)))
+    })
 }
 
 /// Why the content of a file cannot be read on this machine.
-fn unavailable(node: &Node, then: &PastTree, wanted: &PastFound) -> Result<Option<Error>> {
+fn unavailable(history: &History, then: &PastTree, wanted: &PastFound) -> Result<Option<Error>> {
     Ok(match content_of(&wanted.entry) {
         _ if is_unhashed(&wanted.entry) => {
             Some(Error::new(Kind::NotKept, "only its size was recorded then").without_hint())
         }
-        Some(Content::File { .. }) if !then.has_content(node, wanted)? => match then.fetch(node, wanted) {
-            Ok(true) => None,
-            Ok(false) => Some(then.lacking(node, "its content of that moment")),
-            Err(failed_transfer) => Some(failed_transfer),
-        },
+        Some(Content::File { .. }) if !then.has_content(history, wanted)? => {
+            match then.fetch(&*history.content_source, wanted) {
+                Ok(true) => None,
+                Ok(false) => Some(then.lacking(history, "its content of that moment")),
+                Err(failed_transfer) => Some(failed_transfer),
+            }
+        }
         _ => None,
     })
 }

@@ -1,29 +1,28 @@
 //! Decides which transactions a caller with an account sees in the log, in a search and in events: those about entries that it can find.
 
-use super::{PastTree, Pending, Scope};
-use crate::api::{NoteRecord, log_line};
-use crate::error::Result;
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::{Action, Caller};
-use crate::node::versions::unwatched;
+use super::{History, PastTree, Pending, Scope};
+use crate::access::{Action, Caller};
+use crate::repositories::unwatched;
 use std::collections::HashMap;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
+use wizefs_api::{NoteRecord, log_line};
 use wizefs_ledger::{Body, BucketId, Logged, TreePath};
 
 /// What one caller sees of the ledger.
-pub(in crate::node) struct Visibility {
+pub(crate) struct Visibility {
     caller: Caller,
     /// The buckets after the newest block that was needed. `None` for one that the caller cannot read on this machine.
     trees: HashMap<BucketId, Option<PastTree>>,
 }
 
 impl Visibility {
-    pub(in crate::node) fn of(caller: &Caller) -> Visibility {
+    pub(crate) fn of(caller: &Caller) -> Visibility {
         Visibility { caller: caller.clone(), trees: HashMap::new() }
     }
 
     /// A pending transaction is hidden from an account, because the permissions of its moment are not known yet.
-    pub(in crate::node) fn shows(&mut self, node: &Node, logged: &Logged) -> Result<bool> {
+    pub(crate) fn shows(&mut self, history: &History, logged: &Logged) -> Result<bool> {
         if !self.caller.has_account() {
             return Ok(true);
         }
@@ -47,9 +46,9 @@ impl Visibility {
             _ => return Ok(false),
         };
 
-        let Some(tree) = self.tree(node, id, index)? else { return Ok(false) };
+        let Some(tree) = self.tree(history, id, index)? else { return Ok(false) };
         for path in paths {
-            if !tree.can_find_around(node, index, path)? {
+            if !tree.can_find_around(history, index, path)? {
                 return Ok(false);
             }
         }
@@ -57,33 +56,36 @@ impl Visibility {
     }
 
     /// A tree whose past has the transaction with this index.
-    fn tree(&mut self, node: &Node, id: BucketId, index: u64) -> Result<Option<&PastTree>> {
+    fn tree(&mut self, history: &History, id: BucketId, index: u64) -> Result<Option<&PastTree>> {
         let is_outdated = |known: &Option<PastTree>| known.as_ref().is_some_and(|tree| tree.past.end() <= index);
         if self.trees.get(&id).is_none_or(is_outdated) {
-            self.trees.insert(id, self.newest_tree(node, &id)?);
+            self.trees.insert(id, self.newest_tree(history, &id)?);
         }
         Ok(self.trees.get(&id).and_then(Option::as_ref))
     }
 
-    fn newest_tree(&self, node: &Node, id: &BucketId) -> Result<Option<PastTree>> {
-        let Some(bucket) = node.ledger.bucket(id)? else { return Ok(None) };
+    fn newest_tree(&self, history: &History, id: &BucketId) -> Result<Option<PastTree>> {
+        let Some(bucket) = history.ledger.bucket(id)? else { return Ok(None) };
         let name = BucketName::new(bucket.record.name.as_str())?;
-        if !self.caller.can_read(node, &name) || !super::moment::is_here(node, &name, id) || bucket.record.closed {
+        if !self.caller.can_read(&history.access, &name)
+            || !crate::buckets::encryption::is_here(&history.catalog, &name, id)
+            || bucket.record.closed
+        {
             return Ok(None);
         }
-        let newest = node.ledger.tip().header.height.to_string();
+        let newest = history.ledger.tip().header.height.to_string();
         let moment = (newest.as_str(), Pending::LeftOut);
-        let tree = PastTree::final_at(node, &self.caller, (&name, Scope::Snapshot), moment, &mut unwatched)?;
-        Ok(Some(tree.with_keys(node.unlocked_keys(id))))
+        let tree = PastTree::final_at(history, &self.caller, (&name, Scope::Snapshot), moment, &mut unwatched)?;
+        Ok(Some(tree.with_keys(history.buckets.unlocked_keys(id))))
     }
 }
 
 impl PastTree {
     /// Whether the caller can find what a stored path had after the transaction with this index, or else before it.
-    fn can_find_around(&self, node: &Node, index: u64, path: TreePath) -> Result<bool> {
+    fn can_find_around(&self, history: &History, index: u64, path: TreePath) -> Result<bool> {
         for end in [index + 1, index] {
-            if let Some(entry) = (PastTree { end, ..self.clone() }).entry(node, &path)? {
-                return self.allows(node, &self.found_at(node, end, path, entry)?, Action::Find);
+            if let Some(entry) = (PastTree { end, ..self.clone() }).entry(&history.ledger, &path)? {
+                return self.allows(history, &self.found_at(&history.ledger, end, path, entry)?, Action::Find);
             }
         }
         Ok(false)

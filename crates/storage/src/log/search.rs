@@ -2,15 +2,9 @@
 
 mod by_hash;
 
-use super::ledger_paths::{opened, opened_content};
-use crate::api;
-use crate::api::lines::Lines;
-use crate::api::log_line;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, bucket_path, folded};
-use crate::node::Node;
-use crate::node::access::{Action, Caller};
-use crate::node::chain::history::Names;
+use super::{Log, Names};
+use crate::access::{Action, Caller};
+use crate::ledger_paths::{opened, opened_content};
 use globset::{GlobBuilder, GlobMatcher};
 use serde::Deserialize;
 use std::collections::HashSet;
@@ -18,20 +12,24 @@ use std::ffi::OsStr;
 use std::ops::ControlFlow;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::lines::Lines;
+use wizefs_api::name::{BucketName, bucket_path, folded};
+use wizefs_api::{self as api, log_line};
 use wizefs_fs::cipher::BucketKeys;
-use wizefs_ledger::{BucketId, Content, Entry, FileOp, Hash, History, Logged, Order, TreePath};
+use wizefs_ledger::{BucketId, Content, Entry, FileOp, Hash, LogScope, Logged, Order, TreePath};
 
 /// With fewer digits, the pattern is a name and not a hash; tables show 12.
 const HASH_DIGITS: std::ops::RangeInclusive<usize> = 8..=64;
 
 /// A search.
 #[derive(Debug, Clone, Deserialize, utoipa::IntoParams)]
-pub(crate) struct SearchQuery {
+pub struct SearchQuery {
     /// A glob, a part of a name, or the beginning of a hash or transaction id.
-    pub(crate) pattern: String,
+    pub pattern: String,
     /// Only in this bucket.
     #[serde(default)]
-    pub(crate) bucket: Option<String>,
+    pub bucket: Option<String>,
 }
 
 /// How names are compared.
@@ -116,15 +114,15 @@ impl Pattern {
     }
 }
 
-impl Node {
+impl Log {
     /// Whether the search is valid.
     ///
     /// # Errors
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`].
-    pub(crate) fn check_search(&self, query: &SearchQuery, is_loose: bool) -> Result<()> {
+    pub fn check_search(&self, query: &SearchQuery, is_loose: bool) -> Result<()> {
         Pattern::of(&query.pattern, is_loose)?;
         if let Some(name) = &query.bucket {
-            self.bucket_status(&BucketName::new(name)?)?;
+            self.buckets.bucket_status(&BucketName::new(name)?)?;
         }
         Ok(())
     }
@@ -135,13 +133,13 @@ impl Node {
     /// # Errors
     /// [`Kind::Usage`] for a bad pattern, [`Kind::BucketUnknown`]; the ledger cannot be read. [`Kind::Passphrase`] after the
     /// matches, if a bucket is locked.
-    pub(crate) fn search(&self, caller: &Caller, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
+    pub fn search(&self, caller: &Caller, query: &SearchQuery, is_loose: bool, lines: &mut Lines) -> Result<()> {
         let pattern = Pattern::of(&query.pattern, is_loose)?;
         let names = match &query.bucket {
-            Some(name) => vec![self.bucket_status(&BucketName::new(name)?)?.origin],
-            None => self.bucket_names(),
+            Some(name) => vec![self.buckets.bucket_status(&BucketName::new(name)?)?.origin],
+            None => self.catalog.bucket_names(),
         };
-        let pending = self.may_show_pending()?;
+        let pending = self.chain.may_show_pending()?;
         let mut shown = HashSet::new();
         let mut scope = Vec::new();
         for name in &names {
@@ -165,7 +163,7 @@ impl Node {
         // A copy for another machine is locked for good.
         let is_locked =
             |one: &api::BucketStatus| one.locked == Some(true) && (one.home.is_none() || query.bucket.is_some());
-        let buckets = names.iter().filter_map(|name| self.bucket_status(name).ok());
+        let buckets = names.iter().filter_map(|name| self.buckets.bucket_status(name).ok());
         let locked: Vec<String> = buckets.filter(is_locked).map(|one| one.origin.to_string()).collect();
         let Some(first) = locked.first() else { return Ok(()) };
         let text = format!("names and contents in locked buckets were not searched: {}", locked.join(", "));
@@ -182,9 +180,9 @@ impl Node {
         lines: &mut Lines,
     ) -> Result<ControlFlow<()>> {
         let mut flow = Ok(ControlFlow::Continue(()));
-        let keys = self.unlocked_keys(id);
+        let keys = self.buckets.unlocked_keys(id);
         // The bucket is opened before the ledger is read.
-        let bucket = caller.has_account().then(|| self.bucket(name)).transpose()?;
+        let bucket = caller.has_account().then(|| self.buckets.bucket(name)).transpose()?;
         let can_find = |path: &TreePath| match &bucket {
             Some(bucket) => bucket.allows(caller, &*bucket.fs()?, &bucket_path(path.as_bytes())?, Action::Find),
             None => Ok(true),
@@ -268,8 +266,8 @@ impl Node {
         shown: &mut HashSet<Hash>,
         lines: &mut Lines,
     ) -> Result<()> {
-        let keys = self.unlocked_keys(id);
-        if keys.is_none() && self.is_encrypted(id)? {
+        let keys = self.buckets.unlocked_keys(id);
+        if keys.is_none() && self.catalog.is_encrypted(id)? {
             return Ok(());
         }
         let (mut names, mut seen, mut done) = (Names::new(caller), HashSet::new(), Ok(()));
@@ -283,7 +281,7 @@ impl Node {
             let is_first = pattern.is_name(path.as_bytes()) && seen.insert(path);
             if !is_first
                 || self.ledger.entry(id, stored)?.is_some()
-                || !names.shows(self, logged)?
+                || !names.shows(&self.history, logged)?
                 || !shown.insert(logged.txid)
             {
                 return Ok(None);
@@ -291,7 +289,7 @@ impl Node {
             names.line(self, logged).map(past).map(Some)
         };
         let visited =
-            self.ledger.visit_history(&History::Bucket(*id), Order::NewestFirst, None, &mut |logged| match logged
+            self.ledger.visit_history(&LogScope::Bucket(*id), Order::NewestFirst, None, &mut |logged| match logged
                 .filter(|logged| pending || logged.index.is_some())
                 .map_or(Ok(None), |logged| gone(&logged))
             {
@@ -324,7 +322,7 @@ impl Node {
 
         let mut names = Names::new(caller);
         for logged in found {
-            if names.shows(self, &logged)? && lines.line(&past(names.line(self, &logged)?)).is_break() {
+            if names.shows(&self.history, &logged)? && lines.line(&past(names.line(self, &logged)?)).is_break() {
                 break;
             }
         }

@@ -1,10 +1,10 @@
 //! Gives all access tokens one form. Up to 0.3.0, one with limits had its fields in `limited`, and the others only had `blake3`.
 
 use super::small_file;
-use crate::error::Result;
-use crate::last_valid;
-use crate::root::Root;
 use serde_json::{Value, json};
+use wizefs_api::error::Result;
+use wizefs_datadir::last_valid;
+use wizefs_datadir::root::Root;
 
 pub(super) fn flatten(root: &Root) -> Result<()> {
     let file = root.path().join("user-tokens");
@@ -41,8 +41,8 @@ fn flat(token: &Value) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::UserRole;
-    use crate::who::Users;
+    use wizefs_api::UserRole;
+    use wizefs_datadir::users::Users;
 
     #[test]
     fn each_token_keeps_its_limits_and_a_removed_one_stays_removed() {

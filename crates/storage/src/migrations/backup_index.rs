@@ -2,19 +2,19 @@
 //!
 //! Nothing is uploaded or downloaded for this. The row that says what the backup has got is written last, and marks the new form.
 
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::versions::{PackIndex, Versions};
-use crate::offsite::format::PackName;
-use crate::offsite::{Slot, Table};
+use super::Migrations;
+use crate::version_rows::Index as PackIndex;
 use std::collections::BTreeSet;
 use std::fs::{DirBuilder, File};
 use std::io;
 use std::ops::ControlFlow;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::packs::Packs;
 use wizefs_ledger::{BucketId, Ledger, Row};
+use wizefs_stores::format::PackName;
+use wizefs_stores::{Slot, Table};
 
 /// The number of rows that are copied at once.
 const PAGE: usize = 1024;
@@ -49,8 +49,8 @@ fn share(names: &[String], folder: &Path, outbox: &Path) -> io::Result<()> {
     outbox.ancestors().take(3).try_for_each(|folder| File::open(folder)?.sync_all())
 }
 
-pub(super) fn split(node: &Node, id: &BucketId) -> Result<()> {
-    let (ledger, slot) = (node.ledger(), Slot::FIRST);
+pub(super) fn split(migrations: &Migrations, id: &BucketId) -> Result<()> {
+    let (ledger, slot) = (&migrations.ledger, Slot::FIRST);
     let has_rows = |table| slot.has_rows(ledger, table, &id.0).map_err(Error::from);
     if has_rows(Table::Sent)? || !has_rows(Table::Pack)? {
         return Ok(());
@@ -59,8 +59,8 @@ pub(super) fn split(node: &Node, id: &BucketId) -> Result<()> {
     let local_index = [b"vers", &id.0[..], b"i"].concat();
     copy_rows(ledger, &local_index, &slot.key(Table::Index, &id.0))?;
 
-    let versions = Versions::of(node);
-    let (folder, outbox) = (versions.folder().join(id.to_string()), versions.outbox(slot, id));
+    let (folder, outbox) =
+        (migrations.catalog.versions_folder().join(id.to_string()), migrations.catalog.outbox(slot, id));
     let local = Packs::open(folder.clone(), Box::new(PackIndex::new(ledger, id)), &[])?;
     let stored = slot.scan(ledger, Table::Pack, &id.0)?;
     let stored: BTreeSet<String> = stored.iter().filter_map(|(key, _)| Some(PackName::from_key(key)?.name)).collect();

@@ -1,16 +1,16 @@
 //! Takes the list of lost packs out of each backup's position. Only 0.1.0 filled it, and each of those packs gets a waiting row.
 
 use super::small_file;
-use crate::api::now_us;
-use crate::error::{Error, Kind, Result};
-use crate::offsite::format::{Base, PackName, StoredPack};
-use crate::offsite::settings::{self, PENDING_FILE};
-use crate::offsite::waiting::{Reason, Waiting};
-use crate::offsite::{Slot, Table};
-use crate::root::Root;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::now_us;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::{Ledger, Row};
+use wizefs_stores::format::{Base, PackName, StoredPack};
+use wizefs_stores::settings::{self, PENDING_FILE};
+use wizefs_stores::waiting::{Reason, Waiting};
+use wizefs_stores::{Slot, Table};
 
 /// A position in format 1. In format 0, [`Lost`] follows it.
 #[derive(BorshSerialize, BorshDeserialize)]

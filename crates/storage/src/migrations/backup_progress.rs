@@ -1,10 +1,10 @@
 //! The rows that say how far a backup has got with each bucket.
 
-use crate::error::Result;
-use crate::offsite::{Slot, Table};
-use crate::root::Root;
 use borsh::{BorshDeserialize, BorshSerialize};
+use wizefs_api::error::Result;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::Ledger;
+use wizefs_stores::{Slot, Table};
 
 /// The fields with which both forms begin.
 #[derive(BorshSerialize, BorshDeserialize)]

@@ -1,9 +1,9 @@
 //! Closes the folder of the ledger to other users, who could read all file names in it. The `join` of 0.1.0 left it open.
 
-use crate::error::Result;
-use crate::root::Root;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
+use wizefs_api::error::Result;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::Ledger;
 
 pub(super) fn make_private(root: &Root, _: &Ledger) -> Result<()> {

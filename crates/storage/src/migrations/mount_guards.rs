@@ -1,9 +1,9 @@
 //! Moves the one guarded mountpoint that 0.2.0 noted for a bucket into the list of its guards.
 
 use super::small_file;
-use crate::error::Result;
-use crate::root::Root;
 use serde_json::{Value, json};
+use wizefs_api::error::Result;
+use wizefs_datadir::root::Root;
 
 pub(super) fn make_list(root: &Root) -> Result<()> {
     small_file::edit_json(&root.path().join("mounts.json"), |notes| {

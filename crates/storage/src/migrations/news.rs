@@ -1,10 +1,10 @@
 //! What a migration has changed for the user. It waits in a file until it has been said, so that a kill does not lose it.
 
-use crate::error::Result;
-use crate::root::Root;
-use crate::state_file;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use wizefs_api::error::Result;
+use wizefs_datadir::root::Root;
+use wizefs_datadir::state_file;
 
 fn path(root: &Root) -> PathBuf {
     root.path().join("migration.news")
@@ -19,7 +19,7 @@ pub(super) fn add(root: &Root, text: String) -> Result<()> {
 }
 
 /// Say each sentence, and forget it. For the process that holds the lock of the data directory.
-pub(crate) fn tell(root: &Root, say: impl Fn(&str)) {
+pub fn tell(root: &Root, say: impl Fn(&str)) {
     let news: BTreeSet<String> = state_file::load(&path(root)).unwrap_or_default();
     news.iter().for_each(|text| say(text));
     if !news.is_empty()

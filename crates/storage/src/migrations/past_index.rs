@@ -3,10 +3,10 @@
 //! Releases without a format number could be downgraded. One that did not know the index may then have erased a transaction, whose
 //! names and hashes the index still has.
 
-use crate::error::Result;
-use crate::offsite::notes::has_any;
-use crate::root::Root;
+use wizefs_api::error::Result;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::{Ledger, LedgerError};
+use wizefs_stores::notes::has_any;
 
 const INDEX: &[u8] = b"past";
 /// The row that exists until the rows of the index have left the ledger's files too.

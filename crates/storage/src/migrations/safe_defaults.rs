@@ -2,12 +2,11 @@
 //! the file `users`, and nothing was checked without `verify-every`. These get the safe value, and the user is told.
 
 use super::{news, small_file};
-use crate::config::file::{self, Setting};
-use crate::error::Result;
-use crate::last_valid;
-use crate::root::Root;
-use crate::text_file;
 use serde_json::Value;
+use wizefs_api::error::Result;
+use wizefs_datadir::config::file::{self, Setting};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::{last_valid, text_file};
 
 const CLOSED_PORTS: &str = "since this upgrade, other accounts of this machine need an access token for the ports";
 const LIMITED_ACCOUNTS: &str = "have only their own file permissions on the ports, and at most the role write; \

@@ -1,11 +1,11 @@
 //! Notes for good that a cosigner knows another history of this log. Up to 0.2.0, only the cosigner's last answer said so.
 
-use crate::error::Result;
-use crate::node::chain::second_history;
-use crate::offsite::notes;
-use crate::root::Root;
+use crate::chain::second_history;
 use serde_json::Value;
+use wizefs_api::error::Result;
+use wizefs_datadir::root::Root;
 use wizefs_ledger::Ledger;
+use wizefs_stores::notes;
 
 fn knows_of_fork(contact: &[u8]) -> bool {
     serde_json::from_slice::<Value>(contact).is_ok_and(|contact| contact["failure"]["is_fork"] == true)

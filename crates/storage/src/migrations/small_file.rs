@@ -1,11 +1,10 @@
 //! Reads and changes the small files that steps migrate.
 
-use crate::config;
-use crate::error::{Error, Kind, Result};
-use crate::text_file;
 use serde_json::Value;
 use std::io::ErrorKind;
 use std::path::Path;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::{config, text_file};
 
 /// `None` if there is no such file.
 pub(super) fn read(path: &Path) -> Result<Option<Vec<u8>>> {

@@ -1,10 +1,8 @@
 //! The settings and the rows about the versions of a bucket.
 
-use super::small_file;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::versions::Versions;
+use super::{Migrations, small_file};
 use borsh::{BorshDeserialize, BorshSerialize};
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_ledger::{BucketId, Ledger};
 
 /// The tags of the rows of 0.2.0.
@@ -108,15 +106,17 @@ fn row(ledger: &Ledger, id: &BucketId, tag: u8) -> Result<Option<Vec<u8>>> {
 }
 
 /// Up to 0.3.0, whose settings have version 1, a site kept no versions by default.
-pub(super) fn turn_on_for_sites(node: &Node, id: &BucketId) -> Result<()> {
-    let is_site = node.with_confs(|confs| confs.values().any(|conf| conf.site.is_some() && conf.id == id.to_string()));
-    let path = Versions::of(node).folder().join(id.to_string()).join("settings");
+pub(super) fn turn_on_for_sites(migrations: &Migrations, id: &BucketId) -> Result<()> {
+    let is_site = migrations
+        .catalog
+        .with_confs(|confs| confs.values().any(|conf| conf.site.is_some() && conf.id == id.to_string()));
+    let path = migrations.catalog.versions_folder().join(id.to_string()).join("settings");
     let settings = small_file::read(&path)?.and_then(|bytes| serde_json::from_slice::<serde_json::Value>(&bytes).ok());
     let Some(settings) = settings.filter(|settings| is_site && settings["version"] == 1) else { return Ok(()) };
 
     if settings["mode"] == "off" {
         // Without a tally, the counting begins now, so the earlier versions are not missed.
-        let ledger = node.ledger();
+        let ledger = &migrations.ledger;
         let cleared = ledger.write_local(&[FORMER_TALLY, TALLY].map(|tag| (key(id, tag), None)));
         cleared.and_then(|()| ledger.sync())?;
     }
@@ -124,8 +124,8 @@ pub(super) fn turn_on_for_sites(node: &Node, id: &BucketId) -> Result<()> {
 }
 
 /// 0.3.0 had an empty file beside the settings in place of their field `automatic-space`. They get version 2.
-pub(super) fn move_automatic_space(node: &Node, id: &BucketId) -> Result<()> {
-    let folder = Versions::of(node).folder().join(id.to_string());
+pub(super) fn move_automatic_space(migrations: &Migrations, id: &BucketId) -> Result<()> {
+    let folder = migrations.catalog.versions_folder().join(id.to_string());
     let marker = folder.join("automatic-space");
     let is_automatic = small_file::read(&marker)?.is_some();
 
@@ -143,8 +143,8 @@ pub(super) fn move_automatic_space(node: &Node, id: &BucketId) -> Result<()> {
     std::fs::remove_file(&marker).map_err(failed)
 }
 
-pub(super) fn convert_rows(node: &Node, id: &BucketId) -> Result<()> {
-    convert_rows_in(node.ledger(), id)
+pub(super) fn convert_rows(migrations: &Migrations, id: &BucketId) -> Result<()> {
+    convert_rows_in(&migrations.ledger, id)
 }
 
 /// Replace the rows of 0.2.0.
@@ -173,8 +173,8 @@ where
 }
 
 /// Under stake, the index of 0.1.0 could miss all changes after a `hand`. So the tally may count versions that a sweep has dropped.
-pub(super) fn recount_under_stake(node: &Node, id: &BucketId) -> Result<()> {
-    let ledger = node.ledger();
+pub(super) fn recount_under_stake(migrations: &Migrations, id: &BucketId) -> Result<()> {
+    let ledger = &migrations.ledger;
     let may_be_wrong =
         ledger.has_strangers() && row(ledger, id, TALLY)?.is_some() && row(ledger, id, RECOUNTED)?.is_none();
     if !may_be_wrong {

@@ -1,13 +1,13 @@
 //! The wanted mounts that the node still has to make.
 
-use crate::error::Error;
-use crate::name::BucketName;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+use wizefs_api::error::Error;
+use wizefs_api::name::BucketName;
 
 #[derive(Default)]
-pub(in crate::node) struct Attempts(Mutex<BTreeMap<BucketName, Attempt>>);
+pub struct Attempts(Mutex<BTreeMap<BucketName, Attempt>>);
 
 struct Attempt {
     /// Why it is not mounted. `None` until the node has tried.
@@ -31,7 +31,7 @@ impl Attempt {
 
 impl Attempts {
     /// Note why a bucket is not mounted, and after which pause it is tried again, if at all.
-    pub(super) fn plan(&self, name: &BucketName, error: Option<Error>, pause: Option<Duration>) {
+    pub fn plan(&self, name: &BucketName, error: Option<Error>, pause: Option<Duration>) {
         let step = pause.map_or(Step::Parked, |pause| Step::DueAt(Instant::now() + pause));
         self.0.lock().insert(name.clone(), Attempt { error, step });
     }
@@ -41,7 +41,7 @@ impl Attempts {
     }
 
     /// Returns whether the attempt was due. It then belongs to the caller.
-    pub(super) fn claim(&self, name: &BucketName) -> bool {
+    pub fn claim(&self, name: &BucketName) -> bool {
         let mut all = self.0.lock();
         let Some(attempt) = all.get_mut(name).filter(|attempt| attempt.is_due()) else { return false };
         attempt.step = Step::Running;
@@ -53,7 +53,7 @@ impl Attempts {
         self.0.lock().get(name).map(|attempt| attempt.error.clone())
     }
 
-    pub(super) fn has_untried(&self) -> bool {
+    pub fn has_untried(&self) -> bool {
         self.0.lock().values().any(|attempt| attempt.error.is_none() && attempt.step != Step::Parked)
     }
 
@@ -62,7 +62,7 @@ impl Attempts {
     }
 
     /// The bucket is mounted, or no longer wanted.
-    pub(in crate::node) fn end(&self, name: &BucketName) {
+    pub fn end(&self, name: &BucketName) {
         self.0.lock().remove(name);
     }
 }

@@ -1,43 +1,48 @@
-//! Ends mounts. Whoever ends one, [`Node::take_away`] removes it and locks its bucket, and [`Node::finish_mount`] records and closes.
+//! Ends mounts. Whoever ends one, `Mounts::take_away` removes it and locks its bucket, and `Mounts::finish_mount` records and closes.
 
 use super::guard::Guard;
-use super::past::PastMounts;
-use super::wanted::WantedMounts;
-use super::{Mounted, busy, covered, in_place, mountpoint, remove_folder};
-use crate::api;
-use crate::clock::SECOND;
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::cluster::{Cluster, SHORT_PATIENCE};
-use crate::node::health::mass_changes;
-use crate::node::{Node, OpenBucket, Role};
-use crate::problem::Problem;
-use crate::runner::{Pace, Worker, only_if};
+use super::{Mounts, in_place};
+use crate::buckets::identity::{Backing, Identity};
+use crate::buckets::mounted::{Mounted, busy, covered};
+use crate::buckets::open_bucket::OpenBucket;
+use crate::catalog::backing;
+use crate::catalog::mountpoint::{self, remove_folder};
+use crate::chain::consensus::SHORT_PATIENCE;
+use crate::history::mass_changes;
+use crate::run_mode::RunMode;
 use parking_lot::MutexGuard;
 use std::cell::LazyCell;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use wizefs_api as api;
+use wizefs_api::clock::SECOND;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::problem::Problem;
+use wizefs_datadir::registry::BucketConf;
+use wizefs_datadir::state_file;
 use wizefs_fs::{AnyBucket, Mount, MountEntry, UnmountError, clear_stale_mount};
+use wizefs_runner::{Pace, Worker, only_if};
 
 /// Finishes the mounts that have ended without a request to the node.
-pub(crate) static MOUNT_WATCHER: Worker<Node> = Worker {
+pub static MOUNT_WATCHER: Worker<Mounts> = Worker {
     name: "mounts",
     pace: Pace::every(SECOND),
     backoff: |_| SECOND..=SECOND,
     due: |_, _| Ok(only_if(true)),
-    run: |node, _| node.look_after_mounts(),
+    run: |mounts, _| mounts.look_after_mounts(),
     problem: |_, error| Problem::task_failed("mounts", "cannot clean up after an unmount", error),
     finish: None,
 };
 
 /// The lifecycle lock, if other requests may have it while files are hashed.
-type Yielding<'a, 'n> = Option<&'a mut MutexGuard<'n, ()>>;
+pub(super) type Yielding<'a, 'n> = Option<&'a mut MutexGuard<'n, ()>>;
 
 /// Why a mount ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Stop {
+pub enum Stop {
     /// A command, or Ctrl-C.
     ByUser,
     /// A logout or a shutdown. Programs may still save.
@@ -45,7 +50,7 @@ pub(crate) enum Stop {
 }
 
 impl Stop {
-    pub(crate) fn after(signal: Option<u8>) -> Stop {
+    pub fn after(signal: Option<u8>) -> Stop {
         match signal.map(i32::from) {
             Some(libc::SIGTERM | libc::SIGHUP) => Stop::BySystem,
             _ => Stop::ByUser,
@@ -67,23 +72,23 @@ fn unmount_patiently(mut mount: Mount) -> std::result::Result<Option<Mount>, Box
     mount.unmount()
 }
 
-impl Node {
+impl Mounts {
     /// Unmount a bucket, then settle and seal the changes made through the mount.
     ///
     /// # Errors
     /// [`Kind::NotMounted`]; unless `lazy`, [`Kind::Busy`] names the processes that use it.
-    pub(crate) fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
-        self.end_mount(name, lazy, Stop::ByUser, Some(&mut self.lifecycle.lock()))
+    pub fn unmount(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
+        self.end_mount(name, lazy, Stop::ByUser, Some(&mut self.catalog.lifecycle.lock()))
     }
 
-    /// Like [`Node::unmount`], for a service manager. Programs get time to leave, and the mountpoint stays guarded.
-    pub(crate) fn unmount_for_system(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
+    /// Like [`Mounts::unmount`], for a service manager. Programs get time to leave, and the mountpoint stays guarded.
+    pub fn unmount_for_system(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
         self.wait_for_programs(Some(name));
-        self.end_mount(name, lazy, Stop::BySystem, Some(&mut self.lifecycle.lock()))
+        self.end_mount(name, lazy, Stop::BySystem, Some(&mut self.catalog.lifecycle.lock()))
     }
 
-    /// Like [`Node::unmount`], for a caller that holds the lifecycle lock.
-    pub(in crate::node) fn unmount_now(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
+    /// Like [`Mounts::unmount`], for a caller that holds the lifecycle lock.
+    pub fn unmount_now(&self, name: &BucketName, lazy: bool) -> Result<api::Unmounted> {
         self.end_mount(name, lazy, Stop::ByUser, None)
     }
 
@@ -103,7 +108,7 @@ impl Node {
         };
 
         let Some((bucket, mounted)) = self.take_mount(name, |_| true) else {
-            let was_awaited = WantedMounts::of(self).cancel(name);
+            let was_awaited = self.cancel_wanted(name);
             let removed = self.remove_dead_mount(name);
             if stop == Stop::ByUser {
                 self.release_if_unmounted(name);
@@ -116,7 +121,7 @@ impl Node {
 
         let mountpoint = mounted.place();
         let detached = self.take_away(&bucket, mounted, lazy)?;
-        WantedMounts::of(self).cancel(name);
+        self.cancel_wanted(name);
         self.leave(name, &mountpoint, stop);
         let finished = self.finish_mount(bucket, lifecycle);
         let node_ends = self.end_without_mounts();
@@ -133,7 +138,7 @@ impl Node {
     /// End the guards of a bucket that is neither mounted nor encrypted, except where it is wanted. Returns whether it is one.
     pub(super) fn release_if_unmounted(&self, name: &BucketName) -> bool {
         let guard = Guard::of(self, name);
-        let is_free = self.mount_request(name).is_none() && !guard.is_encrypted();
+        let is_free = self.buckets.mount_request(name).is_none() && !guard.is_encrypted();
         if is_free {
             guard.release_unwanted();
         }
@@ -142,12 +147,12 @@ impl Node {
 
     /// Remove the mount that a killed node left, and return its place.
     fn remove_dead_mount(&self, name: &BucketName) -> Result<PathBuf> {
-        if !self.registry.lock().contains(name) {
+        if !self.catalog.registry.lock().contains(name) {
             return Err(Error::new(Kind::BucketUnknown, format!("no bucket is called {name}")));
         }
         let not_mounted = |text: String| Err(Error::new(Kind::NotMounted, text).hint(self.mount_hint(name)));
 
-        let noted = self.registry.lock().mountpoint(name).map(Path::to_owned);
+        let noted = self.catalog.registry.lock().mountpoint(name).map(Path::to_owned);
         let Some(mountpoint) = noted.or_else(|| self.uncovered.lock().remove(name)) else {
             return not_mounted(format!("{name} is not mounted"));
         };
@@ -158,13 +163,13 @@ impl Node {
         Ok(mountpoint)
     }
 
-    /// Take a mount that fulfils a condition out of its bucket, for [`Node::take_away`].
+    /// Take a mount that fulfils a condition out of its bucket, for `Mounts::take_away`.
     pub(super) fn take_mount(
         &self,
         name: &BucketName,
         condition: impl FnOnce(&mut Mounted) -> bool,
     ) -> Option<(Arc<OpenBucket>, Mounted)> {
-        let bucket = self.open.lock().get(name).cloned()?;
+        let bucket = self.buckets.open.lock().get(name).cloned()?;
         let mounted = bucket.mount.lock().take_if(condition)?;
         Some((bucket, mounted))
     }
@@ -179,12 +184,12 @@ impl Node {
             return Err(covered(name, &cover));
         }
         if mounted.request.in_place && path != mounted.path && !mounted.path.exists() {
-            in_place::follow(&mut self.registry.lock(), name, &path);
+            in_place::follow(&mut self.catalog.registry.lock(), name, &path);
         }
         Guard::of(self, name).follow(&mounted.path, &path);
         if mounted.is_removed() {
             // Otherwise it would look like the mount of a killed node while its end is awaited.
-            self.registry.lock().clear_mountpoint(name);
+            self.catalog.registry.lock().clear_mountpoint(name);
             clear_aborted(&mounted);
         }
 
@@ -201,19 +206,19 @@ impl Node {
             }
         };
         let detached = in_use.is_some();
-        self.detached.lock().extend(in_use.map(|mount| (name.clone(), mount)));
+        self.buckets.detached.lock().extend(in_use.map(|mount| (name.clone(), mount)));
 
         // The last work of a node that stops still needs its keys.
-        if !self.is_stopping() && !PastMounts::of(self).has(&bucket.id) {
-            self.forget_key(name);
-            PastMounts::of(self).end_locked();
+        if !self.runner.is_stopping() && !self.past_mounts.has(&bucket.id) {
+            self.buckets.forget_key(name);
+            self.past_mounts.end_locked();
         }
         bucket.has_ended_mount.store(true, Ordering::Release);
 
         self.remove_link(name);
-        self.registry.lock().clear_mountpoint(name);
+        self.catalog.registry.lock().clear_mountpoint(name);
         tracing::info!(bucket = %name, detached, "unmounted");
-        self.events.unmounted(self.height(), name, &path, detached);
+        self.chain.events.unmounted(self.chain.height(), name, &path, detached);
         Ok(detached)
     }
 
@@ -236,7 +241,7 @@ impl Node {
 
         let name = bucket.name.clone();
         drop(bucket);
-        self.let_go(&name);
+        self.buckets.let_go(&name);
         finished
     }
 
@@ -246,33 +251,33 @@ impl Node {
         let synced = bucket.fs().map_or(Ok(()), |fs| fs.sync().map(drop).map_err(Error::from));
         drop(recording);
 
-        let sealed = self.seal_or_wait(SHORT_PATIENCE);
+        let sealed = self.chain.seal_or_wait(SHORT_PATIENCE);
         if bucket.keys.is_some() {
-            mass_changes::before_closing(self, &bucket.id);
+            mass_changes::before_closing(&self.history, &bucket.id);
         }
         synced.and(sealed)
     }
 
     fn close_unmounted(&self, bucket: &OpenBucket) -> Result<()> {
-        if self.is_served(&bucket.name) {
+        if self.buckets.is_served(&bucket.name) {
             return Ok(());
         }
         // Closing wipes the keys, removes the stage beside an archive, and releases its disk.
         let must_close = match bucket.fs().as_deref() {
-            Ok(AnyBucket::Sealed(_)) => !PastMounts::of(self).has(&bucket.id),
+            Ok(AnyBucket::Sealed(_)) => !self.past_mounts.has(&bucket.id),
             Ok(AnyBucket::Lz(_) | AnyBucket::Zip(_)) => true,
             Ok(AnyBucket::Loopback(_)) => false,
             Err(_closed) => return Ok(()),
         };
-        if must_close { self.close_bucket(&bucket.name) } else { self.end_promises(bucket) }
+        if must_close { self.buckets.close_bucket(&bucket.name) } else { self.end_promises(bucket) }
     }
 
-    /// Unmount all buckets when the node stops. Mounts in use are detached. [`Node::close`] records their changes.
-    pub(crate) fn unmount_all(&self, stop: Stop) {
-        let _one_at_a_time = self.lifecycle.lock();
-        PastMounts::of(self).unmount_all();
+    /// Unmount all buckets when the node stops. Mounts in use are detached. `Node::close` records their changes.
+    pub fn unmount_all(&self, stop: Stop) {
+        let _one_at_a_time = self.catalog.lifecycle.lock();
+        self.past_mounts.unmount_all();
 
-        let mut buckets = self.open_buckets();
+        let mut buckets = self.buckets.open_buckets();
         // An archive may be stored in another bucket, and needs that mount for its last changes.
         buckets.sort_by_key(|bucket| !bucket.is_archive());
         for bucket in buckets {
@@ -290,8 +295,8 @@ impl Node {
         }
 
         // A unit may have been about to replace the dead mount of a killed node.
-        for name in self.bucket_names() {
-            if self.mount_state(&name).0 == api::MountState::Stale
+        for name in self.catalog.bucket_names() {
+            if self.buckets.mount_state(&name).0 == api::MountState::Stale
                 && let Err(error) = self.clear_stale(&name, None)
             {
                 tracing::error!(bucket = %name, "a dead mount stays: {error}");
@@ -300,7 +305,7 @@ impl Node {
     }
 
     fn is_inside_mount(&self, name: &BucketName) -> bool {
-        let Some(backing) = self.registry.lock().backing(name) else { return false };
+        let Some(backing) = self.catalog.registry.lock().backing(name) else { return false };
         mountpoint::our_mounts().is_ok_and(|mounts| mounts.iter().any(|mount| backing.starts_with(mount)))
     }
 
@@ -309,25 +314,25 @@ impl Node {
     /// # Errors
     /// Their changes could not be recorded.
     pub(crate) fn look_after_mounts(&self) -> Result<()> {
-        self.let_unused_go();
-        let Some(mut lifecycle) = self.lifecycle.try_lock() else { return Ok(()) };
-        let mut has_ended = PastMounts::of(self).remove_ended();
+        self.buckets.let_unused_go();
+        let Some(mut lifecycle) = self.catalog.lifecycle.try_lock() else { return Ok(()) };
+        let mut has_ended = self.past_mounts.remove_ended();
 
-        let gone: Vec<_> = self.detached.lock().extract_if(.., |(_, mount)| mount.is_gone()).collect();
+        let gone: Vec<_> = self.buckets.detached.lock().extract_if(.., |(_, mount)| mount.is_gone()).collect();
         for (name, mut mount) in gone {
             mount.wait();
             has_ended = true;
-            if let Some(bucket) = self.open.lock().get(&name) {
+            if let Some(bucket) = self.buckets.open.lock().get(&name) {
                 bucket.has_ended_mount.store(true, Ordering::Release);
             }
         }
 
         // The table is read once, because it has a line for each mount. If that fails, `notice_gone` reads it again.
         let table = LazyCell::new(|| wizefs_fs::mount_table().unwrap_or_default());
-        for bucket in self.open_buckets() {
+        for bucket in self.buckets.open_buckets() {
             let is_missing =
                 |mounted: &Mounted| mounted.mount.is_gone() || mounted.mount.mountpoint_in(&table).is_none();
-            if self.with_mount(&bucket.name, is_missing) == Some(true) {
+            if self.buckets.with_mount(&bucket.name, is_missing) == Some(true) {
                 self.notice_gone(&bucket.name)?;
             }
             if bucket.adopted {
@@ -336,7 +341,7 @@ impl Node {
         }
 
         let mut result = Ok(());
-        for bucket in self.open_buckets() {
+        for bucket in self.buckets.open_buckets() {
             // A retry must not make all other requests wait for an upload.
             if bucket.has_ended_mount.load(Ordering::Acquire) && !bucket.fs.is_locked() {
                 has_ended = true;
@@ -359,7 +364,7 @@ impl Node {
         let (was_aborted, mountpoint) = (clear_aborted(&mounted), mounted.place());
         self.take_away(&bucket, mounted, false)?;
         let is_of_system = self.mount_notes.get(name).system.is_some();
-        WantedMounts::of(self).disappeared(&bucket, was_aborted);
+        self.disappeared(&bucket, was_aborted);
         self.leave(name, &mountpoint, if was_aborted || is_of_system { Stop::BySystem } else { Stop::ByUser });
         Ok(())
     }
@@ -371,27 +376,66 @@ impl Node {
             None => false,
         };
 
-        let wanted = WantedMounts::of(self);
-        if wanted.has(name)
+        if self.is_wanted(name)
             && let Some((bucket, mounted)) = self.take_mount(name, is_replugged)
         {
             self.take_away(&bucket, mounted, true)?;
-            wanted.retry(name);
+            self.retry(name);
         }
         Ok(())
     }
 
     /// Stop a node that was started by a mount when its last mount is gone. Returns whether it stops.
     pub(super) fn end_without_mounts(&self) -> bool {
-        let mounted = self.open_buckets().iter().any(|bucket| bucket.mount.lock().is_some());
+        let mounted = self.buckets.open_buckets().iter().any(|bucket| bucket.mount.lock().is_some());
         // The other nodes of its chain need it.
-        let is_needed = self.stays.load(Ordering::Acquire) || Cluster::of(self).address().is_some();
-        let stays = self.role != Role::Mounts || is_needed || self.attempts.will_retry();
-        let ends = !stays && !mounted && self.detached.lock().is_empty() && PastMounts::of(self).is_empty();
+        let is_needed = self.stays.load(Ordering::Acquire) || self.consensus.is_port_open();
+        let stays = self.run_mode != RunMode::Mounts || is_needed || self.attempts.will_retry();
+        let ends = !stays && !mounted && self.buckets.detached.lock().is_empty() && self.past_mounts.is_empty();
         if ends {
-            self.request_stop();
+            self.runner.request_stop();
         }
         ends
+    }
+
+    /// Follow an adopted folder that has left its path for this one. It is recognised by its inode, or on another disk by its files.
+    /// For a caller that holds the lifecycle lock.
+    pub(super) fn follow_backing(&self, conf: BucketConf, folder: &Path) -> Result<BucketConf> {
+        let old = Backing::of(&self.buckets, &conf);
+        let moved = BucketConf { originpath: mountpoint::real(folder), ..conf.clone() };
+        let is_elsewhere = moved.originpath != mountpoint::real(&conf.originpath) && folder.is_dir();
+        if !is_elsewhere || !old.is_adopted_folder()? || old.require().is_ok() {
+            return Ok(conf);
+        }
+
+        let new = Backing::of(&self.buckets, &moved);
+        // Without it, the folder is recognised by its files.
+        let saved = std::fs::read(old.file()).unwrap_or_default();
+        let (found, recorded) = new.sample()?;
+        if new.has_identity(&saved) || (recorded > 0 && 2 * found >= recorded) {
+            self.note_path(&conf, folder)
+        } else {
+            Ok(conf)
+        }
+    }
+
+    pub fn note_path(&self, conf: &BucketConf, folder: &Path) -> Result<BucketConf> {
+        let name = &conf.origin;
+        let mut others = self.catalog.backings();
+        others.retain(|(other, _)| other != name);
+        let moved = BucketConf { originpath: backing::folder(folder, &self.root, &others)?, ..conf.clone() };
+        wizefs_datadir::registry::text_of(&moved.originpath)?;
+
+        self.buckets.close_bucket(name)?;
+        Guard::release_at(self, &moved.originpath);
+        let (known, new) = (Backing::of(&self.buckets, conf).known(), Backing::of(&self.buckets, &moved));
+        self.catalog.registry.lock().put_bucket(&moved)?;
+        tracing::info!(bucket = %name, folder = %moved.originpath.display(), "its folder has moved");
+
+        // The old identity tells whether this is a replacement.
+        state_file::save(&new.file(), &known.map(|known| Identity { path: moved.originpath.clone(), ..known }))?;
+        new.prepare_replacement()?;
+        new.remember().map(|()| moved)
     }
 }
 

@@ -1,10 +1,10 @@
 //! Reads the lines of `/etc/fstab` that a root mounts at boot. `mount.wizefs` checks their options; here, unknown ones are skipped.
 
-use super::mountpoint::real;
-use crate::api::MountRequest;
-use crate::name::BucketName;
-use crate::service::PACKAGED_ROOT;
+use crate::catalog::mountpoint::real;
 use std::path::{Path, PathBuf};
+use wizefs_api::MountRequest;
+use wizefs_api::name::BucketName;
+use wizefs_datadir::service::PACKAGED_ROOT;
 
 pub(super) fn lines_of(root: &Path) -> Vec<(BucketName, MountRequest)> {
     // A container may have none.
@@ -12,7 +12,7 @@ pub(super) fn lines_of(root: &Path) -> Vec<(BucketName, MountRequest)> {
     String::from_utf8_lossy(&fstab).lines().filter_map(|line| parse(line, root)).collect()
 }
 
-pub(crate) fn parse(line: &str, root: &Path) -> Option<(BucketName, MountRequest)> {
+pub fn parse(line: &str, root: &Path) -> Option<(BucketName, MountRequest)> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let [source, place, "wizefs" | "fuse.wizefs", options, ..] = fields[..] else { return None };
     let path = |field: &str| PathBuf::from(field.replace("\\040", " "));

@@ -4,57 +4,56 @@
 //! The folder loses its permissions. Root ignores those, so its files are moved aside and reported. A lasting immutable flag
 //! would stop root too, but also an administrator who removes the folder.
 
-use super::bare::BareFolder;
-use super::mountpoint::{MountedThere, is_default, mounted_at, of_disk, real};
+use super::Mounts;
 use super::notes::Guarded;
-use super::remove_folder;
-use super::wanted::WantedMounts;
-use crate::error::{Error, Kind, Result, listed};
-use crate::name::{BucketName, pasted};
-use crate::node::buckets::identity::Backing;
-use crate::node::{Node, key_file};
-use crate::problem::{Code, Problem};
-use crate::registry::BucketConf;
+use crate::buckets::encryption::key_file;
+use crate::buckets::identity::Backing;
+use crate::catalog::bare_folder::BareFolder;
+use crate::catalog::mountpoint::{MountedThere, is_default, mounted_at, of_disk, real, remove_folder};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::name::{BucketName, pasted};
+use wizefs_api::problem::{Code, Problem};
+use wizefs_datadir::registry::BucketConf;
 
 /// Other users cannot even enter, or a Samba session would stay in the empty folder.
 const GUARDED_BITS: u32 = 0o277;
 
 /// The guards of one bucket's mountpoints.
-pub(in crate::node) struct Guard<'a> {
-    node: &'a Node,
+pub struct Guard<'a> {
+    mounts: &'a Mounts,
     name: &'a BucketName,
 }
 
 impl<'a> Guard<'a> {
-    pub(in crate::node) fn of(node: &'a Node, name: &'a BucketName) -> Guard<'a> {
-        Guard { node, name }
+    pub fn of(mounts: &'a Mounts, name: &'a BucketName) -> Guard<'a> {
+        Guard { mounts, name }
     }
 
     /// Release a guarded folder that gets another use.
-    pub(in crate::node) fn release_at(node: &Node, path: &Path) {
-        for name in Guard::buckets_at(node, path) {
-            Guard::of(node, &name).release_if(|guarded| guarded == path);
+    pub fn release_at(mounts: &Mounts, path: &Path) {
+        for name in Guard::buckets_at(mounts, path) {
+            Guard::of(mounts, &name).release_if(|guarded| guarded == path);
         }
     }
 
     /// Release a folder in which this bucket is going to be mounted, unless another one is wanted there.
     pub(super) fn take_over(&self, path: &Path) {
-        for name in Guard::buckets_at(self.node, path).iter().filter(|name| *name != self.name) {
-            let other = Guard::of(self.node, name);
+        for name in Guard::buckets_at(self.mounts, path).iter().filter(|name| *name != self.name) {
+            let other = Guard::of(self.mounts, name);
             other.release_if(|guarded| guarded == path && !other.is_wanted_at(path));
         }
     }
 
     /// The buckets that guard this folder.
-    pub(super) fn buckets_at(node: &Node, path: &Path) -> Vec<BucketName> {
-        node.mount_notes.names(|note| note.guards.iter().any(|guarded| guarded.path == path))
+    pub(super) fn buckets_at(mounts: &Mounts, path: &Path) -> Vec<BucketName> {
+        mounts.mount_notes.names(|note| note.guards.iter().any(|guarded| guarded.path == path))
     }
 
     fn all(&self) -> Vec<Guarded> {
-        self.node.mount_notes.get(self.name).guards
+        self.mounts.mount_notes.get(self.name).guards
     }
 
     pub(super) fn has_any(&self) -> bool {
@@ -63,7 +62,7 @@ impl<'a> Guard<'a> {
 
     /// The mountpoint that the user has chosen last, and not given up.
     pub(super) fn last_place(&self, conf: &BucketConf) -> Option<PathBuf> {
-        let is_chosen = |path: &PathBuf| *path != conf.originpath && !is_default(&self.node.root, path);
+        let is_chosen = |path: &PathBuf| *path != conf.originpath && !is_default(&self.mounts.root, path);
         self.all().pop().map(|guarded| guarded.path).filter(is_chosen)
     }
 
@@ -72,12 +71,12 @@ impl<'a> Guard<'a> {
     }
 
     fn is_wanted_at(&self, path: &Path) -> bool {
-        WantedMounts::of(self.node).place(self.name).as_deref() == Some(path)
+        self.mounts.wanted_place(self.name).as_deref() == Some(path)
     }
 
     /// The place of the bucket's mount, and the folder below it.
     pub(super) fn below_mount(&self) -> Option<(PathBuf, Arc<BareFolder>)> {
-        self.node.with_mount(self.name, |mounted| Some((mounted.place(), mounted.bare.clone()?)))?
+        self.mounts.buckets.with_mount(self.name, |mounted| Some((mounted.place(), mounted.bare.clone()?)))?
     }
 
     /// The bare folder at `path`, unless it is missing or another mount covers it.
@@ -98,7 +97,7 @@ impl<'a> Guard<'a> {
 
     /// Guard the folder below the bucket's mount.
     pub(super) fn set(&self) {
-        let is_in_place = self.node.mount_request(self.name).is_some_and(|request| request.in_place);
+        let is_in_place = self.mounts.buckets.mount_request(self.name).is_some_and(|request| request.in_place);
         if !is_in_place && let Some((path, bare)) = self.below_mount() {
             self.set_on(&path, &bare);
         }
@@ -117,7 +116,7 @@ impl<'a> Guard<'a> {
     /// Guard the folder that is at the path of an adopted one while its disk is absent. An old copy of the files is left alone.
     pub(super) fn set_without_disk(&self, conf: &BucketConf) {
         let path = &conf.originpath;
-        let backing = Backing::of(self.node, conf);
+        let backing = Backing::of(&self.mounts.buckets, conf);
         // It is opened first, because the disk may come at any moment.
         let Some(bare) = self.folder_at(path).filter(|_| backing.lacks_disk()) else { return };
         if !backing.has_newer_entries() && bare.entries().is_ok_and(|entries| !entries.is_empty()) {
@@ -125,7 +124,7 @@ impl<'a> Guard<'a> {
         }
 
         self.set_on(path, &bare);
-        self.node.mount_notes.change(self.name, |note| {
+        self.mounts.mount_notes.change(self.name, |note| {
             if let Some(guarded) = note.guards.iter_mut().find(|guarded| guarded.path == *path) {
                 guarded.below_disk = Some(bare);
             }
@@ -165,7 +164,7 @@ impl<'a> Guard<'a> {
 
             let disk = of_disk(path.parent().unwrap_or(path)).map_err(io::Error::other)?;
             let guarded = Guarded { path: path.to_owned(), inode, removed_bits, disk, below_disk: None };
-            self.node.mount_notes.change(self.name, |note| {
+            self.mounts.mount_notes.change(self.name, |note| {
                 note.guards.retain(|other| other.path != path);
                 note.guards.push(guarded);
             });
@@ -179,7 +178,7 @@ impl<'a> Guard<'a> {
 
     /// A folder above a mountpoint was renamed.
     pub(super) fn follow(&self, from: &Path, to: &Path) {
-        self.node.mount_notes.change(self.name, |note| {
+        self.mounts.mount_notes.change(self.name, |note| {
             note.guards
                 .iter_mut()
                 .filter(|guarded| guarded.path == from)
@@ -191,7 +190,7 @@ impl<'a> Guard<'a> {
     fn renew(&self, path: &Path, bare: &BareFolder) {
         // A mount may be about to use it.
         if self.is_encrypted()
-            && let Some(_one_at_a_time) = self.node.lifecycle.try_lock()
+            && let Some(_one_at_a_time) = self.mounts.catalog.lifecycle.try_lock()
             && self.at(path).is_some()
         {
             self.set_on(path, bare);
@@ -199,7 +198,7 @@ impl<'a> Guard<'a> {
     }
 
     pub(super) fn is_encrypted(&self) -> bool {
-        key_file(self.node.root.path(), self.name).is_some()
+        key_file(self.mounts.root.path(), self.name).is_some()
     }
 
     /// The user has unmounted a bucket that is not encrypted.
@@ -207,7 +206,7 @@ impl<'a> Guard<'a> {
         self.release_if(|path| !self.is_wanted_at(path));
     }
 
-    pub(in crate::node) fn release_all(&self) {
+    pub(crate) fn release_all(&self) {
         self.release_if(|_| true);
     }
 
@@ -219,8 +218,8 @@ impl<'a> Guard<'a> {
             {
                 tracing::warn!(folder = %guarded.path.display(), %error, "cannot restore the permissions");
             }
-            self.node.mount_notes.change(self.name, |note| note.guards.retain(|other| other.path != guarded.path));
-            remove_folder(&guarded.path, is_default(&self.node.root, &guarded.path));
+            self.mounts.mount_notes.change(self.name, |note| note.guards.retain(|other| other.path != guarded.path));
+            remove_folder(&guarded.path, is_default(&self.mounts.root, &guarded.path));
         }
     }
 
@@ -234,7 +233,7 @@ impl<'a> Guard<'a> {
         let time = jiff::Timestamp::now().strftime("%Y%m%dT%H%M%S%.3fZ");
         let aside = path.with_file_name(format!("{}.stray-{time}", self.name));
         // The note comes first, so that a crash cannot hide the files.
-        self.node.mount_notes.change(self.name, |note| {
+        self.mounts.mount_notes.change(self.name, |note| {
             note.strays.retain(|folder| folder.exists());
             note.strays.push(aside.clone());
         });
@@ -245,12 +244,12 @@ impl<'a> Guard<'a> {
     }
 
     /// Report the files that were written to the mountpoint, and are not in the bucket.
-    pub(in crate::node) fn inspect(&self) -> Result<Option<Problem>> {
+    pub fn inspect(&self) -> Result<Option<Problem>> {
         let name = self.name;
         let mut places: Vec<String> = Vec::new();
         let mut remedies: Vec<String> = Vec::new();
 
-        for folder in self.node.mount_notes.get(name).strays {
+        for folder in self.mounts.mount_notes.get(name).strays {
             if let Some(files) = describe(&folder, BareFolder::open(&folder).and_then(|bare| bare.entries()))? {
                 places.push(format!("{files} (moved to {})", folder.display()));
                 remedies.push(format!(
@@ -296,7 +295,7 @@ impl<'a> Guard<'a> {
             return None;
         }
 
-        let backing = self.node.registry.lock().backing(self.name)?;
+        let backing = self.mounts.catalog.registry.lock().backing(self.name)?;
         // When the disk of an adopted folder is there, its path leads to the bucket's own files.
         let bare = if backing == guarded.path { self.same_folder(&guarded) } else { self.folder_at(&guarded.path) };
         Some((guarded.path, bare?))

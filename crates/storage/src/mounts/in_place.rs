@@ -3,15 +3,15 @@
 //! While the bucket is mounted, the path leads to the mount. The bucket reaches the files beneath through descriptors that it
 //! opened before. Nothing here follows the path during that time, because this process would wait for its own answers.
 
-use super::Mounted;
+use super::Mounts;
 use super::guard::Guard;
-use super::mountpoint::{MountedThere, Place, mounted_at, our_mounts, real};
-use super::wanted::WantedMounts;
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName, pasted};
-use crate::node::Node;
-use crate::registry::{BucketConf, Registry};
+use crate::buckets::mounted::Mounted;
+use crate::catalog::backing::{covered, is_possible};
+use crate::catalog::mountpoint::{MountedThere, Place, mounted_at, our_mounts, real};
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
+use wizefs_datadir::registry::{BucketConf, Registry};
 use wizefs_fs::{Holder, clear_stale_mount, users_of};
 
 /// The folder of `conf` as the mountpoint of its own bucket. `wanted` is the place that the caller named, if any.
@@ -41,11 +41,6 @@ pub(super) fn prepare(conf: &BucketConf, wanted: Option<&Path>) -> Result<Place>
     Ok(Place { path, ours: false })
 }
 
-/// Whether a bucket can be mounted over its own folder.
-pub(in crate::node) fn is_possible(conf: &BucketConf) -> bool {
-    conf.adopted && conf.kind().is_ok_and(|kind| kind == BucketKind::Loopback)
-}
-
 /// Refuse to mount a bucket over `folder` if that would hide another bucket's mount, which could then not be unmounted.
 pub(super) fn check_no_mount_below(name: &BucketName, folder: &Path) -> Result<()> {
     let folder = real(folder);
@@ -66,12 +61,6 @@ pub(super) fn follow(registry: &mut Registry, name: &BucketName, folder: &Path) 
     }
 }
 
-/// The folder cannot be reached, because a mount of another node hides it.
-pub(in crate::node) fn covered(folder: &Path) -> Error {
-    let text = format!("another node has mounted a bucket over {}", folder.display());
-    Error::new(Kind::AlreadyMounted, text).hint("unmount it there first")
-}
-
 /// Programs that opened the folder before the mount. They bypass it until they enter the folder again.
 pub(super) fn bypassing(folder: &Path) -> Vec<Holder> {
     let own = std::env::current_exe().ok();
@@ -89,20 +78,15 @@ pub(super) fn still_bypassing(mounted: &Mounted) -> Vec<String> {
         *programs =
             at_path.into_iter().filter(|it| is_among(&programs, it.pid) && !is_among(&in_mount, it.pid)).collect();
     }
-    super::describe(&programs)
+    crate::buckets::mounted::describe(&programs)
 }
 
 /// The message about a dead mount that was cleared.
-pub(crate) fn uncovered(name: &BucketName, folder: &Path) -> String {
+pub fn uncovered(name: &BucketName, folder: &Path) -> String {
     format!("cleared a dead mount of {name} over {}, left by a node that was killed", folder.display())
 }
 
-impl Node {
-    /// Whether the path of the bucket's folder leads to a mount of this node.
-    pub(in crate::node) fn is_in_place(&self, conf: &BucketConf) -> bool {
-        self.mount_request(&conf.origin).is_some_and(|request| request.in_place)
-    }
-
+impl Mounts {
     /// Let `mnt/BUCKET` lead to the folder over which the bucket is mounted.
     pub(super) fn add_link(&self, name: &BucketName, folder: &Path) {
         let link = self.root.mnt().join(name.as_str());
@@ -120,7 +104,7 @@ impl Node {
         let link = self.root.mnt().join(name.as_str());
         // Unlike `stat`, this sends no request to a mount at that path. The link of another bucket is the user's own.
         if link.read_link().is_ok()
-            && self.conf(name).is_ok_and(|conf| is_possible(&conf))
+            && self.catalog.conf(name).is_ok_and(|conf| is_possible(&conf))
             && let Err(error) = std::fs::remove_file(&link)
         {
             tracing::warn!(bucket = %name, %error, "cannot remove {}", link.display());
@@ -128,9 +112,9 @@ impl Node {
     }
 
     /// The command that mounts a bucket where its user expects it.
-    pub(in crate::node) fn mount_hint(&self, name: &BucketName) -> String {
+    pub fn mount_hint(&self, name: &BucketName) -> String {
         let mount = format!("wizefs mount {name}");
-        let Some(conf) = self.conf(name).ok().filter(|_| !WantedMounts::of(self).has(name)) else { return mount };
+        let Some(conf) = self.catalog.conf(name).ok().filter(|_| !self.is_wanted(name)) else { return mount };
         match Guard::of(self, name).last_place(&conf) {
             Some(place) => format!("{mount} {}", pasted(place)),
             None => mount,
@@ -139,9 +123,10 @@ impl Node {
 
     /// A mount over an encrypted bucket's mount would record its names in the clear, and keep it from being locked.
     pub(super) fn expect_no_vault_in(&self, folder: &Path) -> Result<()> {
-        for vault in self.open_buckets().iter().filter(|bucket| bucket.keys.is_some()) {
+        for vault in self.buckets.open_buckets().iter().filter(|bucket| bucket.keys.is_some()) {
             let name = &vault.name;
-            if let Some(place) = self.with_mount(name, Mounted::place).filter(|place| place.starts_with(folder)) {
+            if let Some(place) = self.buckets.with_mount(name, Mounted::place).filter(|place| place.starts_with(folder))
+            {
                 let text = format!("the encrypted bucket {name} is mounted at {}, inside this folder", place.display());
                 let hint = format!("wizefs unmount {name}, mount it outside of {}, and try again", pasted(folder));
                 return Err(Error::new(Kind::Mountpoint, text).hint(hint));
@@ -152,10 +137,10 @@ impl Node {
 
     /// At the start, remove the links and the dead mounts that a killed node left for folders mounted in place. Otherwise no command
     /// could reach these folders.
-    pub(in crate::node) fn uncover_folders(&self) {
-        let names = self.bucket_names();
+    pub fn uncover_folders(&self) {
+        let names = self.catalog.bucket_names();
         names.iter().for_each(|name| self.remove_link(name));
-        let mut registry = self.registry.lock();
+        let mut registry = self.catalog.registry.lock();
         for name in names {
             let Some(place) = registry.mountpoint(&name).map(Path::to_owned) else { continue };
             if registry.backing(&name).is_none_or(|folder| real(&folder) != place) {
@@ -175,7 +160,7 @@ impl Node {
 
     /// Buckets whose folders were covered by a dead mount of a killed node, with the folders. The mounts were cleared at the
     /// start.
-    pub(crate) fn uncovered(&self) -> Vec<(BucketName, PathBuf)> {
+    pub fn uncovered(&self) -> Vec<(BucketName, PathBuf)> {
         self.uncovered.lock().iter().map(|(name, place)| (name.clone(), place.clone())).collect()
     }
 }

@@ -1,9 +1,9 @@
 //! Lets the mounts outlive their programs. At a logout or a shutdown, these get their signal together with the node, and then save.
 
-use super::Mounted;
-use crate::name::BucketName;
-use crate::node::Node;
+use super::Mounts;
+use crate::buckets::mounted::Mounted;
 use std::time::{Duration, Instant};
+use wizefs_api::name::BucketName;
 use wizefs_fs::Mount;
 
 /// A shell may stay in a mount for ever. The rest of the stop must fit into the 90 s of systemd.
@@ -25,13 +25,13 @@ impl Use {
     }
 }
 
-impl Node {
+impl Mounts {
     /// Return when no program has used the writable mounts of one bucket or of all for a moment, when the node is told to stop, or
-    /// after [`LONGEST`].
-    pub(crate) fn wait_for_programs(&self, name: Option<&BucketName>) {
+    /// after `LONGEST`.
+    pub fn wait_for_programs(&self, name: Option<&BucketName>) {
         let start = Instant::now();
         let (mut last, mut used_at) = (self.uses(name), start);
-        while !last.is_empty() && used_at.elapsed() < QUIET && start.elapsed() < LONGEST && !self.is_stopping() {
+        while !last.is_empty() && used_at.elapsed() < QUIET && start.elapsed() < LONGEST && !self.runner.is_stopping() {
             std::thread::sleep(POLL);
             let now = self.uses(name);
             if now != last || now.iter().any(|it| it.has_holders) {
@@ -44,10 +44,13 @@ impl Node {
     fn uses(&self, name: Option<&BucketName>) -> Vec<Use> {
         let is_meant = |other: &BucketName| name.is_none_or(|name| name == other);
         let of_writable = |mounted: &Mounted| (!mounted.is_read_only()).then(|| Use::of(&mounted.mount));
-        let buckets = self.open_buckets().into_iter().filter(|bucket| is_meant(&bucket.name));
+        let buckets = self.buckets.open_buckets().into_iter().filter(|bucket| is_meant(&bucket.name));
 
-        let mut uses: Vec<Use> = buckets.filter_map(|bucket| self.with_mount(&bucket.name, of_writable)?).collect();
-        uses.extend(self.detached.lock().iter().filter(|(other, _)| is_meant(other)).map(|(_, mount)| Use::of(mount)));
+        let mut uses: Vec<Use> =
+            buckets.filter_map(|bucket| self.buckets.with_mount(&bucket.name, of_writable)?).collect();
+        uses.extend(
+            self.buckets.detached.lock().iter().filter(|(other, _)| is_meant(other)).map(|(_, mount)| Use::of(mount)),
+        );
         uses
     }
 }

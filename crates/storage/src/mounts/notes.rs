@@ -1,17 +1,17 @@
 //! `ROOT/mounts.json`: what this machine remembers about mounts and mountpoints. A backup does not contain it.
 
-use super::bare::BareFolder;
 use super::fstab;
-use super::mountpoint::real;
-use crate::api::{MountRequest, WantedBy};
-use crate::name::BucketName;
-use crate::root::Root;
-use crate::state_file;
+use crate::catalog::bare_folder::BareFolder;
+use crate::catalog::mountpoint::real;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
+use wizefs_api::name::BucketName;
+use wizefs_api::{MountRequest, WantedBy};
+use wizefs_datadir::root::Root;
+use wizefs_datadir::state_file;
 
 /// A mount that fstab or a unit has asked for. Each node reads fstab again, and each boot forgets the others.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -46,7 +46,7 @@ pub(super) struct Note {
 }
 
 /// Only the process with the lock of the root may have one.
-pub(crate) struct MountNotes {
+pub struct MountNotes {
     root: PathBuf,
     file: PathBuf,
     boot: String,
@@ -54,7 +54,7 @@ pub(crate) struct MountNotes {
 }
 
 impl MountNotes {
-    pub(crate) fn open(root: &Root) -> MountNotes {
+    pub fn open(root: &Root) -> MountNotes {
         let file = root.path().join("mounts.json");
         // No bucket can be opened without it, and that error is reported.
         let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
@@ -102,7 +102,7 @@ impl MountNotes {
     }
 
     /// Forget the request of fstab or a unit. The mountpoint stays guarded for the next boot.
-    pub(crate) fn forget(&self, name: &BucketName) {
+    pub fn forget(&self, name: &BucketName) {
         self.change(name, |note| note.system = None);
     }
 

@@ -4,21 +4,18 @@
 //! cannot create files in it, because the node cannot make them the owner. Without that permission it keeps root out too.
 //! That is only a warning, because a refusal would hit every folder of an ordinary user.
 
-use super::mountpoint::{may_allow_other, real};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketName, pasted};
+use crate::catalog::mountpoint::{may_allow_other, real};
 use std::collections::VecDeque;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, pasted};
 
 const WRITE: u32 = 0o2;
 const SEARCH: u32 = 0o1;
-
 /// How many entries are read in the search for a subfolder that others may write to, so that a large tree does not delay its mount.
 const MOST_ENTRIES: usize = 10_000;
-
 const NEEDS_ROOT: &str = "they can create files there only if the node runs as root";
-
 /// The tags of the entries of an ACL, as the kernel encodes it.
 const NAMED_USER: u16 = 0x02;
 const OWNING_GROUP: u16 = 0x04;
@@ -130,7 +127,7 @@ impl Accounts {
 }
 
 /// Refuse to mount a bucket over `folder` if other accounts would lose their access to it.
-pub(in crate::node) fn check(name: &BucketName, folder: &Path) -> Result<()> {
+pub fn check(name: &BucketName, folder: &Path) -> Result<()> {
     // The mount reports a folder that is missing.
     let Some(folders) = real(folder).ancestors().map(Rights::of).collect::<Option<Vec<_>>>() else { return Ok(()) };
     let table = |path: &str| std::fs::read_to_string(path).unwrap_or_default();

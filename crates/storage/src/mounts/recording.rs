@@ -1,35 +1,38 @@
 //! Says which buckets are not recording, and why.
 
-use super::in_place;
-use super::wanted::{WantedMounts, options};
-use crate::api::{self, BucketStatus, MountState, NotRecording, NotRecordingReason};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::snapshots;
-use crate::node::versions::Versions;
-use crate::node::{Foreign, Role};
-use crate::problem::Action;
-use crate::problem::{Code, Problem};
+use super::{Mounts, in_place};
+use crate::catalog::backing;
+use crate::files::foreign::Foreign;
+use crate::history_mounts::options;
+use crate::run_mode::RunMode;
 use std::time::Duration;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketKind, BucketName};
+use wizefs_api::problem::{Action, Code, Problem};
+use wizefs_api::{self as api, BucketStatus, MountState, NotRecording, NotRecordingReason};
 
-impl WantedMounts<'_> {
+impl Mounts {
     /// Of these buckets, those whose files programs can change or have changed past a mount, and those that should be mounted.
     pub(crate) fn not_recording(&self, buckets: &[BucketStatus]) -> Vec<NotRecording> {
-        let wanted = self.names();
+        let wanted = self.wanted_names();
         let matters = |bucket: &&BucketStatus| {
-            let adopted = self.node.with_confs(|confs| confs.get(&bucket.origin).is_some_and(|conf| conf.adopted));
+            let adopted = self.catalog.with_confs(|confs| confs.get(&bucket.origin).is_some_and(|conf| conf.adopted));
             let is_exposed = adopted && bucket.kind != BucketKind::Zip && bucket.home.is_none();
             let is_imported = bucket.importing.as_ref().is_some_and(|import| import.progress.is_some());
             bucket.state != MountState::Mounted && !is_imported && (is_exposed || wanted.contains(&bucket.origin))
         };
-        let stopped = buckets.iter().filter(matters).map(|bucket| self.why(bucket, wanted.contains(&bucket.origin)));
+        let stopped = buckets
+            .iter()
+            .filter(matters)
+            .map(|bucket| self.why_not_recording(bucket, wanted.contains(&bucket.origin)));
         let mounted = buckets.iter().filter(|bucket| bucket.state == MountState::Mounted);
-        stopped.chain(mounted.filter_map(|bucket| self.node.bypassed(&bucket.origin))).collect()
+        stopped.chain(mounted.filter_map(|bucket| self.bypassed(&bucket.origin))).collect()
     }
 
-    /// As [`WantedMounts::not_recording`] for all buckets, and the wanted names that are none of them.
-    fn all_not_recording(&self, buckets: &[BucketStatus]) -> Vec<NotRecording> {
-        let unknown = self.names().into_iter().filter(|name| buckets.iter().all(|bucket| bucket.origin != *name));
+    /// As `Mounts::not_recording` for all buckets, and the wanted names that are none of them.
+    pub fn all_not_recording(&self, buckets: &[BucketStatus]) -> Vec<NotRecording> {
+        let unknown =
+            self.wanted_names().into_iter().filter(|name| buckets.iter().all(|bucket| bucket.origin != *name));
         let unknown = unknown.map(|name| NotRecording {
             reason: NotRecordingReason::Failed,
             message: "it should be mounted at each start, but no bucket has this name".to_owned(),
@@ -40,15 +43,15 @@ impl WantedMounts<'_> {
     }
 
     /// Fail if programs have worked in the own path of an adopted folder, past its mount: of one bucket, or of any.
-    pub(crate) fn expect_no_bypass(&self, name: Option<&BucketName>) -> Result<()> {
-        for name in name.map_or_else(|| self.node.bucket_names(), |name| vec![name.clone()]) {
-            self.node.look_at_own_path(&name)?;
-            if let Some(bypassed) = self.node.bypassed(&name) {
+    pub fn expect_no_bypass(&self, name: Option<&BucketName>) -> Result<()> {
+        for name in name.map_or_else(|| self.catalog.bucket_names(), |name| vec![name.clone()]) {
+            self.look_at_own_path(&name)?;
+            if let Some(bypassed) = self.bypassed(&name) {
                 return Err(Error { hint: bypassed.hint.clone(), ..Error::new(Kind::NotKept, bypassed.to_string()) });
             }
 
-            let was_bypassed = self.node.with_mount(&name, |mounted| !mounted.bypassing.borrow().is_empty());
-            if was_bypassed == Some(true) && Foreign::of(self.node, &name)?.keep_edits()? {
+            let was_bypassed = self.buckets.with_mount(&name, |mounted| !mounted.bypassing.borrow().is_empty());
+            if was_bypassed == Some(true) && Foreign::of(&self.files, &name)?.keep_edits()? {
                 let text = format!("programs that were in {name} before its mount have changed it past the mount");
                 return Err(
                     Error::new(Kind::NotKept, text).hint(format!("wizefs problems; wizefs accept {name} --all"))
@@ -58,16 +61,16 @@ impl WantedMounts<'_> {
         Ok(())
     }
 
-    pub(crate) fn reply(&self, mounted: api::Mounted) -> api::Mounted {
-        let own_path = self.elsewhere(&mounted.bucket).map(|elsewhere| elsewhere.folder);
+    pub fn with_bypasses(&self, mounted: api::Mounted) -> api::Mounted {
+        let own_path = self.mounted_elsewhere(&mounted.bucket).map(|elsewhere| elsewhere.folder);
         api::Mounted { own_path, ..mounted }
     }
 
-    fn why(&self, bucket: &BucketStatus, is_wanted: bool) -> NotRecording {
+    fn why_not_recording(&self, bucket: &BucketStatus, is_wanted: bool) -> NotRecording {
         let name = &bucket.origin;
         let mount = format!("wizefs mount {name}");
-        let attempt = self.node.cover_of(name).map(Some).or_else(|| self.node.attempts.error(name));
-        let unlocks_itself = attempt.is_some() && self.passfile(name).is_some();
+        let attempt = self.buckets.cover_of(name).map(Some).or_else(|| self.attempts.error(name));
+        let unlocks_itself = attempt.is_some() && self.wanted_passfile(name).is_some();
         let (reason, why, hint) = match attempt {
             _ if bucket.locked == Some(true) && !unlocks_itself => {
                 (NotRecordingReason::Passphrase, "it waits for its passphrase".to_owned(), Some(mount))
@@ -76,7 +79,7 @@ impl WantedMounts<'_> {
             Some(Some(error)) if error.kind != Kind::NotMounted => {
                 (NotRecordingReason::Failed, error.message, error.hint.or(Some(mount)))
             }
-            None if is_wanted && self.node.role == Role::Command => {
+            None if is_wanted && self.run_mode == RunMode::Command => {
                 (NotRecordingReason::Unmounted, "no node is running".to_owned(), Some("wizefs node".to_owned()))
             }
             _ => {
@@ -87,22 +90,22 @@ impl WantedMounts<'_> {
         NotRecording { bucket: name.clone(), reason, message: why, hint }
     }
 
-    /// As [`WantedMounts::not_recording`], of one bucket or of all.
+    /// As `Mounts::not_recording`, of one bucket or of all.
     ///
     /// # Errors
-    /// As [`Node::bucket_status`].
-    pub(crate) fn not_recording_of(&self, name: Option<&BucketName>) -> Result<Vec<NotRecording>> {
+    /// As `OpenBuckets::bucket_status`.
+    pub fn not_recording_of(&self, name: Option<&BucketName>) -> Result<Vec<NotRecording>> {
         Ok(match name {
-            Some(name) => self.not_recording(&[self.node.bucket_status(name)?]),
-            None => self.all_not_recording(&self.node.buckets()?),
+            Some(name) => self.not_recording(&[self.buckets.bucket_status(name)?]),
+            None => self.all_not_recording(&self.buckets.buckets()?),
         })
     }
 
     /// A bucket that is wanted and does not record. One that is being mounted or waits for a passphrase does not count,
     /// because the node must stay in reach for that.
-    pub(crate) fn problem(&self) -> Option<String> {
-        let wanted = self.names();
-        let unmounted = wanted.iter().filter(|name| self.node.visible_mount_state(name).0 != MountState::Mounted);
+    pub fn problem(&self) -> Option<String> {
+        let wanted = self.wanted_names();
+        let unmounted = wanted.iter().filter(|name| self.buckets.visible_mount_state(name).0 != MountState::Mounted);
         let stopped = unmounted.filter_map(|name| self.not_recording_of(Some(name)).ok()?.pop());
         let mut faults =
             stopped.filter(|one| matches!(one.reason, NotRecordingReason::Failed | NotRecordingReason::Unmounted));
@@ -110,18 +113,14 @@ impl WantedMounts<'_> {
     }
 
     /// Report a mount that programs bypass, or a wanted one that has the wrong place or options.
-    pub(in crate::node) fn inspect(&self, name: &BucketName) -> Option<Problem> {
-        let (place, used) = self.node.with_mount(name, |mounted| (mounted.place(), mounted.request.clone()))?;
+    pub fn inspect(&self, name: &BucketName) -> Option<Problem> {
+        let (place, used) = self.buckets.with_mount(name, |mounted| (mounted.place(), mounted.request.clone()))?;
 
-        let before = self.node.with_mount(name, |mounted| mounted.bypassing.borrow().len())?;
-        let bypassing = self.node.with_mount(name, in_place::still_bypassing)?;
+        let before = self.buckets.with_mount(name, |mounted| mounted.bypassing.borrow().len())?;
+        let bypassing = self.buckets.with_mount(name, in_place::still_bypassing)?;
         if bypassing.len() < before {
             // The attempt finds the mount, and looks for their changes.
-            self.node.attempts.plan(
-                name,
-                Some(Error::new(Kind::NotMounted, "it is not mounted")),
-                Some(Duration::ZERO),
-            );
+            self.attempts.plan(name, Some(Error::new(Kind::NotMounted, "it is not mounted")), Some(Duration::ZERO));
         }
         if !bypassing.is_empty() {
             let message = format!(
@@ -134,10 +133,10 @@ impl WantedMounts<'_> {
             return Some(Problem::new(Code::NOT_RECORDING, name, message, remedy).offering([accept]));
         }
 
-        let wanted = self.place(name)?;
+        let wanted = self.wanted_place(name)?;
         // The mount reports a damaged description.
-        let at_start = self.completed(name, &api::MountRequest::default()).ok()?;
-        let is_restricted = self.node.mount_notes.get(name).system.is_none()
+        let at_start = self.completed_request(name, &api::MountRequest::default()).ok()?;
+        let is_restricted = self.mount_notes.get(name).system.is_none()
             && ((used.read_only && !at_start.read_only) || (at_start.allow_other && !used.allow_other));
 
         // A folder that is mounted over itself may move, unless another one takes its place.
@@ -145,7 +144,7 @@ impl WantedMounts<'_> {
             format!("{name} is wanted at {}, but mounted at {}", wanted.display(), place.display())
         } else if is_restricted {
             format!("{name} is not mounted with the options that it has at the start, so some accounts cannot save")
-        } else if options(&self.node.mount_notes.get(name).system?.request) != options(&used) {
+        } else if options(&self.mount_notes.get(name).system?.request) != options(&used) {
             format!("{name} is not mounted with the options of its unit or line of fstab")
         } else {
             return None;
@@ -155,32 +154,15 @@ impl WantedMounts<'_> {
         Some(Problem::new(Code::MOUNT_DIFFERS, name, message, remedy))
     }
 
-    /// The status of the node, with what it does not record.
-    ///
-    /// # Errors
-    /// As [`Node::status`].
-    pub(crate) fn status(&self) -> Result<api::Status> {
-        let mut status = self.node.status()?;
-        status.not_recording = self.all_not_recording(&status.buckets);
-        for bucket in &mut status.buckets {
-            bucket.versions = Versions::of(self.node).state(&bucket.origin).ok();
-            // A ledger that cannot be read is a problem of its own.
-            bucket.snapshot = snapshots::latest_of(self.node, Some(&bucket.origin), u64::MAX).unwrap_or_default().pop();
-            // So is a backing that cannot be read.
-            bucket.hashing = snapshots::delaying_files(self.node, &bucket.origin).unwrap_or_default();
-        }
-        Ok(status)
-    }
-
     /// The buckets of the node, with what it does not record.
     ///
     /// # Errors
-    /// As [`Node::buckets`].
-    pub(crate) fn buckets(&self) -> Result<api::Buckets> {
-        let buckets = self.node.buckets()?;
-        let not_imported = self.node.imports.not_imported();
+    /// As `OpenBuckets::buckets`.
+    pub fn bucket_list(&self) -> Result<api::Buckets> {
+        let buckets = self.buckets.buckets()?;
+        let not_imported = self.catalog.imports.not_imported();
         let mounted = buckets.iter().filter(|bucket| bucket.state == MountState::Mounted);
-        let mounted_elsewhere = mounted.filter_map(|bucket| self.elsewhere(&bucket.origin)).collect();
+        let mounted_elsewhere = mounted.filter_map(|bucket| self.mounted_elsewhere(&bucket.origin)).collect();
         Ok(api::Buckets {
             v: api::V,
             not_recording: self.all_not_recording(&buckets),
@@ -192,9 +174,12 @@ impl WantedMounts<'_> {
     }
 
     /// For a bucket that is mounted.
-    fn elsewhere(&self, name: &BucketName) -> Option<api::MountedElsewhere> {
-        let conf =
-            self.node.conf(name).ok().filter(|conf| in_place::is_possible(conf) && !self.node.is_in_place(conf))?;
+    fn mounted_elsewhere(&self, name: &BucketName) -> Option<api::MountedElsewhere> {
+        let conf = self
+            .catalog
+            .conf(name)
+            .ok()
+            .filter(|conf| backing::is_possible(conf) && !self.buckets.is_in_place(conf))?;
         Some(api::MountedElsewhere { bucket: conf.origin, folder: conf.originpath.display().to_string() })
     }
 }

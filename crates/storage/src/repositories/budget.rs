@@ -4,21 +4,21 @@
 mod tests;
 
 use super::order::{Rank, Tier};
-use crate::error::Result;
 use borsh::{BorshDeserialize, BorshSerialize};
+use wizefs_api::error::Result;
 use wizefs_fs::packs::Packs;
 
 /// The sizes of a disk.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Disk {
-    pub(super) size: u64,
-    pub(super) free: u64,
+pub(crate) struct Disk {
+    pub(crate) size: u64,
+    pub(crate) free: u64,
     /// Whether the ledger has given up its reserve, and so admits only removals.
-    pub(super) is_full: bool,
+    pub(crate) is_full: bool,
 }
 
 impl Disk {
-    pub(super) fn margin(self) -> u64 {
+    pub(crate) fn margin(self) -> u64 {
         Packs::margin_of(self.size)
     }
 
@@ -30,33 +30,33 @@ impl Disk {
 
 /// The bytes that the last sweep has kept.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Usage {
-    pub(super) established: u64,
+pub struct Usage {
+    pub established: u64,
     /// Of the files that were just deleted, as far as they are outside the share.
-    pub(super) deleted: u64,
+    pub deleted: u64,
     /// All but the repair copies that could give way.
-    pub(super) versions: u64,
+    pub versions: u64,
 }
 
 impl Usage {
     /// The bytes outside the share.
-    pub(super) fn exempt(self) -> u64 {
+    pub(crate) fn exempt(self) -> u64 {
         self.established + self.deleted
     }
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Budget {
+pub(crate) struct Budget {
     /// The share, or with `is_capped` the limit for all.
-    pub(super) space: u64,
-    pub(super) is_capped: bool,
-    pub(super) disk: Disk,
+    pub(crate) space: u64,
+    pub(crate) is_capped: bool,
+    pub(crate) disk: Disk,
     /// What the bucket keeps now.
-    pub(super) bytes: u64,
+    pub(crate) bytes: u64,
     /// What [`Budget::share_for_today`] said when the day began.
-    pub(super) todays_share: u64,
+    pub(crate) todays_share: u64,
     /// The size of the largest content that had to be copied lately. The next one is copied before a sweep can make room for it.
-    pub(super) headroom: u64,
+    pub(crate) headroom: u64,
 }
 
 /// A sweep frees a tenth, so that the next one is not due at once.
@@ -84,12 +84,12 @@ impl Budget {
     }
 
     /// Above these bytes, a sweep is due.
-    pub(super) fn limit(&self, exempt: u64) -> u64 {
+    pub(crate) fn limit(&self, exempt: u64) -> u64 {
         self.total(exempt, |bytes| bytes)
     }
 
     /// It drops contents until these are left.
-    pub(super) fn target(&self, exempt: u64) -> u64 {
+    pub(crate) fn target(&self, exempt: u64) -> u64 {
         self.total(exempt, nine_tenths)
     }
 
@@ -107,7 +107,7 @@ impl Budget {
     }
 
     /// Whether something may have to go, by what the last sweep has found.
-    pub(super) fn is_exceeded(&self, usage: Usage) -> bool {
+    pub(crate) fn is_exceeded(&self, usage: Usage) -> bool {
         let copies = self.bytes.saturating_sub(usage.versions);
         // A sweep reads the whole bucket, so it is not worth a few bytes.
         let copies_crowd_disk = copies > self.room_beside(usage.versions) / 2 && copies > self.bytes / 32;
@@ -119,13 +119,13 @@ impl Budget {
 
 /// Which repair copies are meant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Copies {
+pub(crate) enum Copies {
     Small,
     All,
 }
 
 /// What a bucket keeps, during a sweep. Each `keep` chooses more, as far as all that is chosen has at most `limit` bytes.
-pub(super) trait Shelf {
+pub(crate) trait Shelf {
     fn chosen_bytes(&self) -> u64;
 
     /// The bytes that these versions would add.
@@ -144,7 +144,7 @@ pub(super) trait Shelf {
 }
 
 /// Choose what stays. `ranks` has one entry for each version of the shelf, oldest first.
-pub(super) fn choose(shelf: &mut impl Shelf, ranks: &[Rank], budget: &Budget) -> Result<Usage> {
+pub(crate) fn choose(shelf: &mut impl Shelf, ranks: &[Rank], budget: &Budget) -> Result<Usage> {
     let in_order = |tiers: &[Tier]| {
         let mut versions: Vec<usize> = (0..ranks.len()).rev().filter(|at| tiers.contains(&ranks[*at].tier)).collect();
         versions.sort_by_key(|at| (ranks[*at].is_backed_up, ranks[*at].burden));

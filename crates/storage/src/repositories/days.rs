@@ -1,12 +1,12 @@
 //! The dates on which the node has run. A version is no older than they say, so a jump of the clock costs one day.
 
-use crate::clock::{DAY, age};
 use borsh::{BorshDeserialize, BorshSerialize};
 use jiff::tz::TimeZone;
 use std::time::Duration;
+use wizefs_api::clock::{DAY, age};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Days {
+pub(crate) struct Days {
     /// When the first one was noted.
     began_us: u64,
     /// In the order in which they were seen.
@@ -23,7 +23,7 @@ struct Date {
 
 /// Where the changes of the last days begin, by the dates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Beginning {
+pub(crate) enum Beginning {
     Position(u64),
     /// Before the first date, so only the clock can say.
     Time(u64),
@@ -44,7 +44,7 @@ impl Days {
     }
 
     /// The age of the change at this place in the log, which has this time.
-    pub(super) fn age(&self, index: u64, time_us: u64, now_us: u64) -> Duration {
+    pub(crate) fn age(&self, index: u64, time_us: u64, now_us: u64) -> Duration {
         let earlier = self.dates.partition_point(|date| date.start <= index);
         let counted = match earlier {
             0 => DAY * self.count() + Duration::from_micros(self.began_us.saturating_sub(time_us)),
@@ -54,7 +54,7 @@ impl Days {
     }
 
     /// Before this, the dates make each change older than these days.
-    pub(super) fn beginning_of_last(&self, days: u32) -> Beginning {
+    pub(crate) fn beginning_of_last(&self, days: u32) -> Beginning {
         match self.count().checked_sub(days) {
             Some(first) => Beginning::Position(self.dates.get(first as usize).map_or(u64::MAX, |date| date.start)),
             None => Beginning::Time(days_before(self.began_us, days - self.count())),
@@ -66,18 +66,18 @@ impl Days {
     }
 }
 
-pub(super) fn days_before(time_us: u64, days: u32) -> u64 {
+pub(crate) fn days_before(time_us: u64, days: u32) -> u64 {
     time_us.saturating_sub(u64::from(days).saturating_mul(DAY.as_secs() * 1_000_000))
 }
 
-pub(super) fn days_after(time_us: u64, days: u32) -> u64 {
+pub(crate) fn days_after(time_us: u64, days: u32) -> u64 {
     time_us.saturating_add(u64::from(days).saturating_mul(DAY.as_secs() * 1_000_000))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clock::HOUR;
+    use wizefs_api::clock::HOUR;
 
     const DAY_US: u64 = 86_400_000_000;
 

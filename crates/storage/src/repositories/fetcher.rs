@@ -1,20 +1,21 @@
 //! Downloads the packs of an offsite store, when somebody reads them.
 
+use super::Repositories;
 use super::replica::Replica;
-use super::{Remote, Versions, rows};
-use crate::error::{Error, Kind, Result};
-use crate::offsite::format::{PackName, StoredPack};
-use crate::offsite::settings::Settings;
-use crate::offsite::{self, PackRead, Slot, Stop, Store, Table, identity};
-use crate::root::Root;
+use crate::version_rows;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::root::Root;
 use wizefs_fs::FsError;
 use wizefs_fs::packs::{self, Packs};
 use wizefs_ledger::{BucketId, Ledger};
+use wizefs_stores::format::{PackName, StoredPack};
+use wizefs_stores::settings::Settings;
+use wizefs_stores::{PackRead, Slot, Stop, Store, Table, identity};
 
 /// After a failure, the same pack is not asked for during this time. Nor is any other, if the whole store has failed.
 const PAUSE: Duration = Duration::from_secs(3);
@@ -46,26 +47,26 @@ struct Place {
 }
 
 #[derive(Default)]
-pub(super) struct Fetcher {
+pub(crate) struct Fetcher {
     /// As it was last found, and when.
     distance: Mutex<Option<(Distance, Instant)>>,
     store: Mutex<Option<Arc<Store>>>,
     /// The last failure that was no damage, with its time if it concerns the whole store.
     failure: Mutex<Option<(Error, Option<Instant>)>>,
     damaged: Mutex<VecDeque<Damage>>,
-    pub(super) bytes: AtomicU64,
+    pub(crate) bytes: AtomicU64,
 }
 
 impl Fetcher {
     /// Forget the store and its failures.
-    pub(super) fn reset(&self) {
+    pub(crate) fn reset(&self) {
         *self.distance.lock() = None;
         *self.store.lock() = None;
         *self.failure.lock() = None;
         self.damaged.lock().clear();
     }
 
-    pub(super) fn failure(&self) -> Option<Error> {
+    pub(crate) fn failure(&self) -> Option<Error> {
         self.failure.lock().clone().map(|(error, _)| error)
     }
 
@@ -118,8 +119,8 @@ impl Fetcher {
 
     fn fetch(&self, place: &Place, pack: &PackName) -> Result<Vec<u8>> {
         self.expect_no_pause(pack)?;
-        let stored = rows::get::<StoredPack>(&place.ledger, &place.slot.key(Table::Pack, &pack.to_key()))?;
-        let stored = stored.ok_or_else(|| offsite::damaged(format!("the store has lost {}", pack.object())))?;
+        let stored = version_rows::get::<StoredPack>(&place.ledger, &place.slot.key(Table::Pack, &pack.to_key()))?;
+        let stored = stored.ok_or_else(|| wizefs_stores::damaged(format!("the store has lost {}", pack.object())))?;
         let store = self.store(place)?;
 
         let begun = Instant::now();
@@ -156,7 +157,7 @@ impl Fetcher {
         drop(damaged);
 
         if error.kind == Kind::Damaged {
-            let row = Remote::mark_row(place.slot, Table::Suspect, pack, true);
+            let row = version_rows::mark_row(place.slot, Table::Suspect, pack, true);
             place.ledger.write_local(&[row])?;
         }
         Err(error)
@@ -167,11 +168,11 @@ impl Fetcher {
     }
 }
 
-impl Versions<'_> {
+impl Repositories {
     fn place(&self, slot: Slot) -> Place {
-        let stopping = self.node.stopping();
+        let stopping = self.runner.stopping();
         let stop: Stop = Arc::new(move || *stopping.borrow());
-        Place { root: self.node.root.clone(), slot, ledger: Arc::clone(&self.node.ledger), stop }
+        Place { root: self.root.clone(), slot, ledger: Arc::clone(&self.ledger), stop }
     }
 
     pub(super) fn distance(&self, replica: &Replica) -> Distance {

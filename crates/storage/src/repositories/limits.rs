@@ -1,12 +1,11 @@
 //! Applies the budget of a bucket: tells its packs how far they may grow, and says when a sweep is due.
 
 use super::budget::{Budget, Disk, Usage};
-use super::job::Effort;
-use super::repository::Repository;
+use super::repository::{Effort, Repository};
 use super::settings::Source;
-use crate::api::VersionsMode;
-use crate::error::Result;
 use std::sync::atomic::Ordering;
+use wizefs_api::VersionsMode;
+use wizefs_api::error::Result;
 use wizefs_fs::packs::Allowance;
 use wizefs_ledger::stake::records::hold_key;
 
@@ -15,7 +14,7 @@ const UNKNOWN_DISK: Disk = Disk { size: 256 << 30, free: u64::MAX / 2, is_full: 
 
 /// What a sweep for room may drop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Dropping {
+pub enum Dropping {
     /// There is a hold, or the settings are unknown.
     Nothing,
     /// A command is reading the past.
@@ -25,23 +24,23 @@ pub(super) enum Dropping {
 
 /// A sweep has not reached its target. It is not repeated until some of this has changed.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Stuck {
-    pub(super) bytes: u64,
-    pub(super) free: u64,
-    pub(super) dropping: Dropping,
+pub struct Stuck {
+    pub bytes: u64,
+    pub free: u64,
+    pub dropping: Dropping,
     /// The tree at this position had to stay.
-    pub(super) needed_from: u64,
+    pub needed_from: u64,
 }
 
 impl Disk {
     /// The bytes for the versions of a bucket without a limit.
-    pub(super) fn share(self) -> u64 {
+    pub(crate) fn share(self) -> u64 {
         self.size / 4
     }
 }
 
 impl Repository {
-    pub(super) fn disk(&self) -> Disk {
+    pub(crate) fn disk(&self) -> Disk {
         let disk = self.folder.ancestors().find_map(|folder| rustix::fs::statvfs(folder).ok());
         disk.filter(|disk| disk.f_blocks > 0).map_or(UNKNOWN_DISK, |disk| Disk {
             size: disk.f_blocks.saturating_mul(disk.f_frsize),
@@ -50,7 +49,7 @@ impl Repository {
         })
     }
 
-    pub(super) fn budget(&self) -> Budget {
+    pub(crate) fn budget(&self) -> Budget {
         let (settings, disk) = (self.settings(), self.disk());
         Budget {
             space: settings.space.unwrap_or(disk.share()),
@@ -63,19 +62,19 @@ impl Repository {
     }
 
     /// The bytes that the settings allow now. Without a cap, they include what is outside the share.
-    pub(super) fn space(&self) -> u64 {
+    pub(crate) fn space(&self) -> u64 {
         let budget = self.budget();
         budget.space.saturating_add(if budget.is_capped { 0 } else { self.usage().exempt() })
     }
 
     /// What the last sweep has kept, and what has been replaced since.
-    pub(super) fn usage(&self) -> Usage {
+    pub(crate) fn usage(&self) -> Usage {
         let retention = self.retention();
         let replaced = retention.replaced.map_or(0, |replaced| replaced.bytes);
         Usage { versions: retention.usage.versions.max(replaced).min(self.packs.bytes()), ..retention.usage }
     }
 
-    pub(super) fn dropping(&self) -> Result<Dropping> {
+    pub(crate) fn dropping(&self) -> Result<Dropping> {
         // A hold counts from when it is stated, until its end is final.
         let key = hold_key(&self.id);
         let is_held = self.ledger.pending_value(&key)?.is_some() || self.ledger.value(&key)?.is_some();
@@ -89,7 +88,7 @@ impl Repository {
     }
 
     /// The most bytes that the packs may have, and what each kind of content may take.
-    pub(super) fn limits(&self) -> (u64, Allowance) {
+    pub(crate) fn limits(&self) -> (u64, Allowance) {
         let (budget, usage) = (self.budget(), self.usage());
         // A link needs no room, and a sweep follows.
         let mut allowance = Allowance { may_fill_disk: !budget.is_capped, loose: u64::MAX, ..Allowance::default() };
@@ -115,7 +114,7 @@ impl Repository {
         (for_packs(budget.limit(usage.exempt())), allowance)
     }
 
-    pub(super) fn apply_limits(&self) {
+    pub(crate) fn apply_limits(&self) {
         let mode = self.settings().mode;
         let (limit, allowance) = self.limits();
         self.packs.set_keeps_replaced(mode == VersionsMode::On);
@@ -125,7 +124,7 @@ impl Repository {
     }
 
     /// Whether a sweep for room is due. `needed_from` is as in [`Stuck`], and is asked only if that matters.
-    pub(super) fn is_sweep_due(&self, effort: Effort, needed_from: impl FnOnce() -> Result<u64>) -> Result<bool> {
+    pub(crate) fn is_sweep_due(&self, effort: Effort, needed_from: impl FnOnce() -> Result<u64>) -> Result<bool> {
         if self.packs.bytes() == 0 || self.is_closed.load(Ordering::Acquire) {
             return Ok(false);
         }

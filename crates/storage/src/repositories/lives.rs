@@ -1,13 +1,13 @@
 //! Finds out how a content has lived. Its life begins with its first put, so no rename, `chmod` or restore resets it.
 
 use super::order::Life;
-use super::thinning::Period;
-use crate::api;
-use crate::error::Result;
+use super::periods::Period;
 use jiff::tz::TimeZone;
 use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
+use wizefs_api as api;
+use wizefs_api::error::Result;
 use wizefs_ledger::{BucketId, Cause, Ledger, Past};
 
 /// The first put of a content.
@@ -17,7 +17,7 @@ struct Birth {
     is_adopted: bool,
 }
 
-pub(in crate::node) struct Lives<'a> {
+pub(crate) struct Lives<'a> {
     ledger: &'a Ledger,
     past: &'a Past,
     zone: TimeZone,
@@ -27,7 +27,7 @@ pub(in crate::node) struct Lives<'a> {
 }
 
 impl<'a> Lives<'a> {
-    pub(in crate::node) fn of(ledger: &'a Ledger, past: &'a Past) -> Result<Lives<'a>> {
+    pub(crate) fn of(ledger: &'a Ledger, past: &'a Past) -> Result<Lives<'a>> {
         let zone = TimeZone::system();
         let creation = ledger.transaction(&past.bucket())?;
         let first_day_us = Period::Day.start_us(&zone, creation.map_or(0, |creation| creation.time_us));
@@ -35,7 +35,7 @@ impl<'a> Lives<'a> {
     }
 
     /// The life of a content until a time. One whose puts are erased, or not final yet, has none.
-    pub(in crate::node) fn until(&mut self, blake3: &[u8; 32], end_us: u64) -> Result<Life> {
+    pub(crate) fn until(&mut self, blake3: &[u8; 32], end_us: u64) -> Result<Life> {
         let birth = match self.births.get(blake3) {
             Some(known) => *known,
             None => self.birth(blake3)?,

@@ -1,17 +1,16 @@
 //! The order in which versions are dropped. This is a pure function of their sizes and times.
 
-use crate::clock::{DAY, HOUR};
 use std::time::Duration;
+use wizefs_api::clock::{DAY, HOUR};
 
 /// A content that has stayed unchanged for this long is established.
 const SETTLED: Duration = DAY.saturating_mul(30);
-
 /// A shorter lifetime counts as this one. Otherwise a quick second save would make a letter worth less than a disk image.
 const SHORTEST_LIFE: Duration = HOUR;
 
 /// How a content has lived, from its first put until it was replaced, or until now.
 #[derive(Debug, Clone, Copy, Default)]
-pub(in crate::node) struct Life {
+pub(crate) struct Life {
     pub(super) length: Duration,
     pub(super) is_adopted: bool,
     pub(super) saw_first_midnight: bool,
@@ -20,31 +19,31 @@ pub(in crate::node) struct Life {
 
 impl Life {
     /// Such contents are bounded by what the bucket had at its beginning or a month ago, so no program can fill a disk with them.
-    pub(super) fn is_established(self) -> bool {
+    pub(crate) fn is_established(self) -> bool {
         self.has_lasted(SETTLED) || self.saw_first_midnight
     }
 
     /// An adopted content may have any age.
-    pub(in crate::node) fn has_lasted(self, time: Duration) -> bool {
+    pub(crate) fn has_lasted(self, time: Duration) -> bool {
         self.is_adopted || self.length >= time
     }
 }
 
 /// A content that the bucket does not have any more.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Version {
-    pub(super) size: u64,
-    pub(super) life: Life,
+pub(crate) struct Version {
+    pub(crate) size: u64,
+    pub(crate) life: Life,
     /// The time since it was replaced.
-    pub(super) age: Duration,
+    pub(crate) age: Duration,
     /// Whether its file was removed, and not overwritten.
-    pub(super) is_deleted: bool,
-    pub(super) backup: Backup,
+    pub(crate) is_deleted: bool,
+    pub(crate) backup: Backup,
 }
 
 /// Whether an offsite store has a version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Backup {
+pub(crate) enum Backup {
     None,
     /// No store has had its chance yet.
     Awaited,
@@ -52,7 +51,7 @@ pub(super) enum Backup {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Tier {
+pub(crate) enum Tier {
     Established,
     /// It was deleted within the last day.
     JustDeleted,
@@ -63,15 +62,15 @@ pub(super) enum Tier {
 
 /// The greatest goes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Rank {
-    pub(super) tier: Tier,
-    pub(super) is_backed_up: bool,
+pub(crate) struct Rank {
+    pub(crate) tier: Tier,
+    pub(crate) is_backed_up: bool,
     /// Size × (1 + age ÷ lifetime), in millionths of a byte.
-    pub(super) burden: u128,
+    pub(crate) burden: u128,
 }
 
 /// The rank of a version in a bucket that keeps them for these days.
-pub(super) fn rank(version: Version, days: u32) -> Rank {
+pub(crate) fn rank(version: Version, days: u32) -> Rank {
     let Version { size, life, age, is_deleted, backup } = version;
     let tier = if days == 0 || age > DAY * days {
         if backup == Backup::Awaited { Tier::Recent } else { Tier::Expired }
@@ -92,7 +91,8 @@ pub(super) fn rank(version: Version, days: u32) -> Rank {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clock::{MINUTE, SECOND};
+    use wizefs_api::clock::MINUTE;
+    use wizefs_api::clock::SECOND;
 
     fn version(size: u64, length: Duration, age: Duration) -> Version {
         Version { size, life: Life { length, ..Life::default() }, age, is_deleted: false, backup: Backup::None }

@@ -1,25 +1,24 @@
 //! For commands that read or replace files: keeps the versions that they need, and those that they are about to make.
 
-use super::job::Job;
+use super::Repositories;
 use super::repository::Repository;
 use super::retention::Retention;
-use super::{Versions, unwatched};
-use crate::error::{Error, Kind, Result};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::BucketId;
 
 /// A restore leaves this much of the ledger's reserve, because its sweeps need the ledger and rewrite packs.
-const FOR_LEDGER: u64 = 24 << 20;
+pub(crate) const FOR_LEDGER: u64 = 24 << 20;
 
 /// While this lives, no version of its bucket is dropped to make room.
-pub(crate) struct Protection {
-    repository: Option<Arc<Repository>>,
+pub struct Protection {
+    pub(crate) repository: Option<Arc<Repository>>,
     is_for_restore: bool,
     /// Half of the free bytes after the last sweep. Each sweep reads the whole bucket, so the next one waits for that.
-    short_at: Mutex<Option<u64>>,
+    pub(crate) short_at: Mutex<Option<u64>>,
 }
 
 impl Drop for Protection {
@@ -35,43 +34,13 @@ impl Drop for Protection {
     }
 }
 
-impl Protection {
-    /// Call this before a restore writes a file of this size. The kept contents of the files that are back already can give way to it.
-    pub(crate) fn make_room(&self, versions: Versions<'_>, size: u64) -> Result<()> {
-        let Some(repository) = &self.repository else { return Ok(()) };
-        let is_short = || {
-            let disk = repository.disk();
-            disk.free < size.saturating_add(disk.margin() / 2)
-        };
-        if !is_short() {
-            return Ok(());
-        }
-
-        let mut short_at = self.short_at.lock();
-        let is_sweep_due = is_short() && short_at.is_none_or(|free| repository.disk().free < free + size);
-        if is_sweep_due {
-            Job::begin(versions, repository, &unwatched)?.drain()?;
-            versions.node.seal_or_keep()?;
-            Job::begin(versions, repository, &unwatched)?.sweep_for_room()?;
-            *short_at = Some((repository.disk().free / 2).max(FOR_LEDGER));
-        }
-
-        let disk = repository.disk();
-        if disk.is_full && disk.free < size.saturating_add(FOR_LEDGER) {
-            // Only this file is skipped, because others may be smaller, or need no room.
-            return Err(Error::new(Kind::Failed, "the disk has no room for it"));
-        }
-        Ok(())
-    }
-}
-
-impl Versions<'_> {
+impl Repositories {
     /// Drop no version of a bucket for room while the result lives. This waits for a sweep that has begun.
-    pub(crate) fn protect(&self, id: &BucketId) -> Protection {
+    pub fn protect(&self, id: &BucketId) -> Protection {
         self.begin_protection(id, false)
     }
 
-    /// As [`Versions::protect`]. A content that moves back is neither kept nor recorded for a moment, so no loss is counted meanwhile.
+    /// As [`Repositories::protect`]. A content that moves back is neither kept nor recorded for a moment, so no loss is counted meanwhile.
     pub(crate) fn protect_for_restore(&self, id: &BucketId) -> Protection {
         self.begin_protection(id, true)
     }
@@ -113,7 +82,7 @@ impl Versions<'_> {
     }
 
     /// Whether only a store has a content. Its index is trusted then, because the store is checked.
-    pub(crate) fn is_in_store(&self, id: &BucketId, (size, blake3): (u64, [u8; 32])) -> bool {
+    pub fn is_in_store(&self, id: &BucketId, (size, blake3): (u64, [u8; 32])) -> bool {
         // Packs that cannot be read keep nothing.
         self.is_backed_up(id, (size, blake3)).unwrap_or(false)
             && !self.packs(id).is_some_and(|packs| packs.is_kept(size, &blake3).unwrap_or(false))

@@ -1,59 +1,58 @@
 //! What the sweeps for room remember between them, and what they report.
 
-use super::Versions;
+use super::Repositories;
 use super::budget::Usage;
-use super::replaced_bytes::ReplacedBytes;
+use super::periods::{Checkpoint, Period};
 use super::repository::Repository;
-use super::rows;
-use super::thinning::{Checkpoint, Period};
-use crate::api::{self, time_of};
-use crate::error::Result;
-use crate::name::BucketName;
+use crate::version_rows;
 use borsh::{BorshDeserialize, BorshSerialize};
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, time_of};
 use wizefs_ledger::{BucketId, Replaced, TreePath};
 
 /// The number of files of which a bucket remembers that they have lost versions early.
 const MAX_REMEMBERED: usize = 32;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Retention {
-    pub(super) usage: Usage,
+pub struct Retention {
+    pub usage: Usage,
     /// As in [`super::budget::Budget`].
-    pub(super) todays_share: u64,
+    pub todays_share: u64,
     /// `None` if it must be measured.
-    pub(super) replaced: Option<ReplacedBytes>,
+    pub replaced: Option<ReplacedBytes>,
     /// Before this position, only the checkpoints are kept.
-    pub(super) thinned_until: u64,
+    pub thinned_until: u64,
     /// Before this one, versions have gone whose days were not over.
-    pub(super) dropped_early_until: u64,
+    pub dropped_early_until: u64,
     /// Their files, the last one first.
-    pub(super) dropped_early: Vec<EarlyDrop>,
+    pub dropped_early: Vec<EarlyDrop>,
     /// What the last sweeps have dropped, and whether `sync` has said so.
-    pub(super) dropped: Option<Dropped>,
-    pub(super) is_announced: bool,
+    pub dropped: Option<Dropped>,
+    pub is_announced: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct EarlyDrop {
+pub struct EarlyDrop {
     /// As it is stored.
-    pub(super) path: TreePath,
+    pub path: TreePath,
     /// When that version was replaced.
-    pub(super) replaced_us: u64,
-    pub(super) is_deleted: bool,
+    pub replaced_us: u64,
+    pub is_deleted: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Dropped {
-    pub(super) time_us: u64,
-    pub(super) versions: u64,
+pub struct Dropped {
+    pub time_us: u64,
+    pub versions: u64,
     /// The monthly snapshots that are not complete any more.
-    pub(super) months: u64,
-    pub(super) second_copies: u64,
+    pub months: u64,
+    pub second_copies: u64,
 }
 
 impl Retention {
     /// Drops add up until `sync` has reported them.
-    pub(super) fn add_drop(&mut self, mut new: Dropped) {
+    pub(crate) fn add_drop(&mut self, mut new: Dropped) {
         new.time_us = api::now_us();
         if let Some(earlier) = self.dropped.filter(|_| !self.is_announced) {
             new.versions += earlier.versions;
@@ -76,12 +75,12 @@ impl Retention {
         }
     }
 
-    pub(super) fn note_early_drop(&mut self, row: &Replaced, is_deleted: bool) {
+    pub(crate) fn note_early_drop(&mut self, row: &Replaced, is_deleted: bool) {
         self.dropped_early_until = self.dropped_early_until.max(row.index + 1);
         self.name_early_drop(row, is_deleted);
     }
 
-    pub(super) fn name_early_drop(&mut self, row: &Replaced, is_deleted: bool) {
+    pub(crate) fn name_early_drop(&mut self, row: &Replaced, is_deleted: bool) {
         self.dropped_early.retain(|drop| drop.path != row.path);
         self.dropped_early.insert(0, EarlyDrop { path: row.path.clone(), replaced_us: row.time_us, is_deleted });
         self.dropped_early.truncate(MAX_REMEMBERED);
@@ -90,12 +89,12 @@ impl Retention {
 
 impl Repository {
     /// The files that lack versions which would still be within their days.
-    pub(super) fn early_drops(&self) -> Vec<EarlyDrop> {
+    pub(crate) fn early_drops(&self) -> Vec<EarlyDrop> {
         let since_us = self.settings().protected_since_us();
         self.retention().dropped_early.into_iter().filter(|drop| drop.replaced_us >= since_us).collect()
     }
 
-    pub(super) fn last_drop(&self) -> Result<Option<api::Dropped>> {
+    pub(crate) fn last_drop(&self) -> Result<Option<api::Dropped>> {
         let Some(Dropped { time_us, versions, months, second_copies }) = self.retention().dropped else {
             return Ok(None);
         };
@@ -104,17 +103,18 @@ impl Repository {
         Ok(Some(api::Dropped { time: time_of(time_us), versions, months, second_copies, early }))
     }
 
-    pub(super) fn checkpoints(&self) -> Result<Vec<Checkpoint>> {
-        Ok(rows::get(&self.ledger, &rows::key(&self.id, rows::CHECKPOINTS, &[]))?.unwrap_or_default())
+    pub(crate) fn checkpoints(&self) -> Result<Vec<Checkpoint>> {
+        Ok(version_rows::get(&self.ledger, &version_rows::key(&self.id, version_rows::CHECKPOINTS, &[]))?
+            .unwrap_or_default())
     }
 
-    pub(super) fn save_checkpoints(&self, checkpoints: &Vec<Checkpoint>) -> Result<()> {
-        let row = rows::set(rows::key(&self.id, rows::CHECKPOINTS, &[]), checkpoints)?;
+    pub(crate) fn save_checkpoints(&self, checkpoints: &Vec<Checkpoint>) -> Result<()> {
+        let row = version_rows::set(version_rows::key(&self.id, version_rows::CHECKPOINTS, &[]), checkpoints)?;
         Ok(self.ledger.write_local(&[row])?)
     }
 
     /// The snapshots of the thinned history, oldest first.
-    pub(super) fn kept_snapshots(&self) -> Result<Vec<api::KeptSnapshot>> {
+    pub(crate) fn kept_snapshots(&self) -> Result<Vec<api::KeptSnapshot>> {
         let mut checkpoints = self.checkpoints()?;
         checkpoints.retain(|checkpoint| checkpoint.is_complete || checkpoint.period == Period::Month);
         // No WHEN means a time that a wrong clock has given.
@@ -136,10 +136,10 @@ impl Repository {
     }
 }
 
-impl Versions<'_> {
+impl Repositories {
     /// The drops that no `sync` has reported yet, of one bucket or of all.
-    pub(crate) fn announce_drops(&self, name: Option<&BucketName>) -> Vec<api::DroppedIn> {
-        let names = name.map_or_else(|| self.node.bucket_names(), |name| vec![name.clone()]);
+    pub fn announce_drops(&self, name: Option<&BucketName>) -> Vec<api::DroppedIn> {
+        let names = name.map_or_else(|| self.catalog.bucket_names(), |name| vec![name.clone()]);
         let mut drops: Vec<api::DroppedIn> = Vec::new();
 
         for name in names {
@@ -175,9 +175,18 @@ impl Versions<'_> {
         let mut times: Vec<String> = earlier.into_iter().chain(later).map(|it| time_of(it.time_us)).collect();
 
         if later.is_none() {
-            let last = self.node.ledger.transaction_at(thinned_until - 1)?;
+            let last = self.ledger.transaction_at(thinned_until - 1)?;
             times.extend(last.map(|last| time_of(last.time_us)));
         }
         Ok(times)
     }
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct ReplacedBytes {
+    pub bytes: u64,
+    /// The position up to which the log is counted.
+    pub(crate) until: u64,
+    /// Whether it is an estimate that the keeper should replace.
+    pub is_stale: bool,
 }

@@ -1,40 +1,33 @@
 //! The settings of one bucket on this machine: `ROOT/versions/BUCKET-ID/settings`. No other machine can lower them.
 //!
-//! They take nothing out of a backup, and do not end it. [`Settings::changed`] and [`Settings::days_in_backup`] say how.
+//! They take nothing out of a backup, and do not end it. [`Settings::changed`] and `Settings::days_in_backup` say how.
 
-use super::Versions;
-use super::budget::Usage;
+use super::Repositories;
 use super::days::days_before;
-use super::job::{Effort, Job};
-use super::replaced_bytes::ReplacedBytes;
 use super::repository::Repository;
+use super::retention::ReplacedBytes;
 use super::tally::Tally;
-use crate::api::lines::Watch;
-use crate::api::{self, VersionsMode, VersionsRequest, now_us};
-use crate::config::{self, unreadable};
-use crate::error::{Error, Kind, Result};
-use crate::name::{BucketKind, BucketName};
-use crate::node::buckets::conf::bucket_id;
-use crate::node::cluster::roles::{Roles, Step};
-use crate::node::copies::Copies;
-use crate::node::{PastMounts, past};
-use crate::offsite::waiting;
-use crate::registry::BucketConf;
+use crate::catalog::conf::bucket_id;
 use serde::{Deserialize, Serialize};
 use std::fs::{DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
-use wizefs_ledger::BucketId;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketKind;
+use wizefs_api::{VersionsMode, VersionsRequest, now_us};
+use wizefs_datadir::config::{self, unreadable};
+use wizefs_datadir::registry::BucketConf;
+use wizefs_stores::waiting;
 
 const FILE: &str = "settings";
 const FORMAT: u32 = 2;
 pub(super) const DEFAULT_DAYS: u32 = 30;
 /// A deleted bucket is kept at least this long, so that each delete can be undone.
-pub(super) const LEAST_DELETED_DAYS: u32 = 1;
+pub(crate) const LEAST_DELETED_DAYS: u32 = 1;
 
 /// Where settings come from.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) enum Source {
+pub enum Source {
     #[default]
     File,
     /// The bucket is older than versions, and nobody has chosen a mode.
@@ -46,38 +39,38 @@ pub(super) enum Source {
 /// The days that a bucket had until they were lowered, when the ledger had the size `until`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct FormerDays {
-    pub(super) days: u32,
-    pub(super) until: u64,
+pub struct FormerDays {
+    pub days: u32,
+    pub until: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Settings {
-    pub(super) version: u32,
-    pub(super) mode: VersionsMode,
-    pub(super) days: u32,
+pub struct Settings {
+    pub version: u32,
+    pub mode: VersionsMode,
+    pub days: u32,
     /// The backups still give these to the versions from before.
     #[serde(rename = "former-days", default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) former_days: Vec<FormerDays>,
+    pub former_days: Vec<FormerDays>,
     /// `None` for a quarter of the disk.
     #[serde(default)]
-    pub(super) space: Option<u64>,
+    pub space: Option<u64>,
     /// When this machine has followed the deletion of the bucket, in microseconds since 1970.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) deleted_us: Option<u64>,
+    pub deleted_us: Option<u64>,
     /// Whether there has been a backup since then. Removing that must not end the days of the bucket.
     #[serde(rename = "deleted-with-backup", default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) deleted_with_backup: bool,
+    pub deleted_with_backup: bool,
     /// Whether established contents may exceed that quarter. A bucket from before 0.3.0 gets this only when its owner chooses it.
     #[serde(rename = "automatic-space")]
-    pub(super) is_automatic: bool,
+    pub is_automatic: bool,
     #[serde(skip)]
-    pub(super) source: Source,
+    pub source: Source,
 }
 
 impl Settings {
-    pub(super) fn new(mode: VersionsMode, source: Source) -> Settings {
+    pub(crate) fn new(mode: VersionsMode, source: Source) -> Settings {
         Settings {
             version: FORMAT,
             mode,
@@ -117,7 +110,7 @@ impl Settings {
     }
 
     /// The settings after a request, which comes when the ledger has this size. `off` gives the mode `least`.
-    fn changed(&self, request: &VersionsRequest, least: VersionsMode, ledger_size: u64) -> Settings {
+    pub fn changed(&self, request: &VersionsRequest, least: VersionsMode, ledger_size: u64) -> Settings {
         let days = request.days.unwrap_or(self.days);
         let mut former_days = self.former_days.clone();
         let has_backup = least != VersionsMode::Off;
@@ -137,14 +130,14 @@ impl Settings {
 
     /// The days for which the bucket is kept after its deletion. The backups lose it then too, so they are at least those for
     /// which a backup keeps any only copy, and lowering the days beside one does not count.
-    pub(super) fn days_after_deletion(&self, has_backup: bool) -> u32 {
+    pub(crate) fn days_after_deletion(&self, has_backup: bool) -> u32 {
         let least = if has_backup || self.deleted_with_backup { waiting::DAYS } else { LEAST_DELETED_DAYS };
         self.former_days.iter().map(|former| former.days).fold(self.days.max(least), u32::max)
     }
 
     /// The days for which a backup with this `--keep` keeps a version. `None` is for ever. The bucket can only add days, and a version
     /// keeps those that it has got. `is_running` says whether some version from before a change is still within the former days.
-    pub(super) fn days_in_backup(
+    pub(crate) fn days_in_backup(
         &self,
         keep: Option<u32>,
         is_running: impl Fn(FormerDays) -> Result<bool>,
@@ -160,17 +153,17 @@ impl Settings {
     }
 
     /// Whether the space limits established contents too.
-    pub(super) fn is_capped(&self) -> bool {
+    pub(crate) fn is_capped(&self) -> bool {
         self.space.is_some() || !self.is_automatic
     }
 
     /// The days for which a replaced content stays.
-    pub(super) fn kept_days(&self) -> u32 {
+    pub(crate) fn kept_days(&self) -> u32 {
         if self.mode == VersionsMode::On { self.days } else { 0 }
     }
 
     /// By the clock, what has left the tree at this time or later is within its days.
-    pub(super) fn protected_since_us(&self) -> u64 {
+    pub(crate) fn protected_since_us(&self) -> u64 {
         days_before(now_us(), self.days)
     }
 }
@@ -180,7 +173,7 @@ fn at_least(mode: VersionsMode, least: VersionsMode) -> VersionsMode {
 }
 
 /// Refuse to keep what wizefs promises to remove.
-fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode, least: VersionsMode) -> Result<()> {
+pub fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode, least: VersionsMode) -> Result<()> {
     if conf.role.is_none() || mode == VersionsMode::Off || mode == least {
         return Ok(());
     }
@@ -189,41 +182,26 @@ fn refuse_for_letters(conf: &BucketConf, mode: VersionsMode, least: VersionsMode
     Err(Error::new(Kind::Unsupported, text))
 }
 
-impl Job<'_> {
-    /// The mode that `off` gives this bucket. A deleted one is backed up for as long as its folder is kept.
-    fn least_mode(&self) -> VersionsMode {
-        let conf = self.node.live_or_kept_conf(&self.bucket.id);
-        conf.map_or(VersionsMode::Off, |conf| self.versions.least_mode_of(&conf))
-    }
-
-    /// End the mode `off` if the bucket has a backup.
-    pub(super) fn keep_for_backup(&self) -> Result<()> {
-        let settings = self.repository.settings();
-        let is_chosen_off = settings.mode == VersionsMode::Off && settings.source == Source::File;
-        if is_chosen_off && self.least_mode() != VersionsMode::Off { self.repository.keep_present() } else { Ok(()) }
-    }
-}
-
 impl Repository {
     /// Change from the mode `off` to `present`. The caller has the turn.
-    pub(super) fn keep_present(&self) -> Result<()> {
+    pub(crate) fn keep_present(&self) -> Result<()> {
         self.reset_tally(&Tally::beginning_at(self.ledger.size()))?;
         self.save_settings(Settings { mode: VersionsMode::Present, ..self.settings() })
     }
 }
 
-impl Versions<'_> {
-    pub(super) fn has_backup(&self) -> bool {
-        crate::offsite::settings::is_set(&self.node.root)
+impl Repositories {
+    pub(crate) fn has_backup(&self) -> bool {
+        wizefs_stores::settings::is_set(&self.root)
     }
 
     /// The mode of a bucket that keeps no versions. A backup needs its snapshots, which the mode `off` does not have.
-    pub(crate) fn least_mode(&self) -> VersionsMode {
+    pub fn least_mode(&self) -> VersionsMode {
         if self.has_backup() { VersionsMode::Present } else { VersionsMode::Off }
     }
 
-    /// As [`Versions::least_mode`], but an archive with a passphrase is backed up as it is.
-    fn least_mode_of(&self, conf: &BucketConf) -> VersionsMode {
+    /// As [`Repositories::least_mode`], but an archive with a passphrase is backed up as it is.
+    pub(crate) fn least_mode_of(&self, conf: &BucketConf) -> VersionsMode {
         if conf.passfile.is_some() { VersionsMode::Off } else { self.least_mode() }
     }
 
@@ -231,7 +209,7 @@ impl Versions<'_> {
     ///
     /// # Errors
     /// [`Kind::ConfigSave`].
-    pub(in crate::node) fn create(&self, conf: &BucketConf, mode: Option<VersionsMode>) -> Result<()> {
+    pub fn create(&self, conf: &BucketConf, mode: Option<VersionsMode>) -> Result<()> {
         let is_off = conf.kind()? == BucketKind::Zip || conf.passfile.is_some() || conf.role.is_some();
         let default = if is_off { VersionsMode::Off } else { VersionsMode::On };
         let mode = at_least(mode.filter(|_| conf.role.is_none()).unwrap_or(default), self.least_mode_of(conf));
@@ -240,62 +218,6 @@ impl Versions<'_> {
         repository.reset_tally(&Tally { is_initial: conf.importing, ..Tally::default() })?;
         repository.change_retention(|retention| retention.replaced = Some(ReplacedBytes::default()))?;
         repository.save_settings(Settings::new(mode, Source::File))
-    }
-
-    /// Change the settings of a bucket, and store or erase its contents on this machine accordingly.
-    ///
-    /// # Errors
-    /// [`Kind::Refused`] under a hold; [`Kind::Unsupported`] for a bucket with letters; [`Kind::ConfigSave`].
-    pub(crate) fn configure(
-        &self,
-        name: &BucketName,
-        request: &VersionsRequest,
-        watch: Watch<'_>,
-    ) -> Result<api::VersionsReply> {
-        if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
-            self.node.ledger.prepare_erasure()?;
-        }
-        if !request.deleted {
-            let id = self.named(name)?;
-            let conf = self.node.conf(name).ok();
-            conf.zip(request.mode).map_or(Ok(()), |(conf, mode)| refuse_for_letters(&conf, mode, self.least_mode()))?;
-            past::record(self.node, name)?;
-            self.node.seal_or_keep()?;
-            let reply = self.configure_one(&id, request, watch)?;
-            Copies::of(self.node).retry_last_snapshot(&id)?;
-            return Ok(reply);
-        }
-        let replies = self.deleted(name)?.into_iter().map(|id| self.configure_one(&id, request, watch));
-        let worst = replies.collect::<Result<Vec<_>>>()?.into_iter().max_by_key(|reply| reply.state.problem.is_some());
-        worst.ok_or_else(|| Error::new(Kind::BucketUnknown, format!("this machine keeps nothing of a deleted {name}")))
-    }
-
-    fn configure_one(&self, id: &BucketId, request: &VersionsRequest, watch: Watch<'_>) -> Result<api::VersionsReply> {
-        let repository = self.repository(id)?;
-        let job = Job::begin(*self, &repository, watch)?;
-        let name = &job.name;
-        let old = repository.settings();
-        if request.mode.is_none() && old.source != Source::File {
-            let error = Error::new(Kind::Usage, format!("choose a mode for {name} too: on, present or off"));
-            return Err(error.hint(format!("wizefs bucket versions {name} on")));
-        }
-        let _paused;
-        if request.mode.is_some_and(|mode| mode != VersionsMode::On) {
-            Roles::of(self.node).check(Step::Erase(&job.bucket.id), false)?;
-            _paused = PastMounts::of(self.node).before_erasure(&job.bucket.id)?;
-            job.note_erasure()?;
-            let is_lowered = old.mode != VersionsMode::Off && request.mode != Some(old.mode);
-            if is_lowered {
-                job.erase_all_saved()?;
-            }
-        }
-        if old.mode == VersionsMode::Off {
-            repository.reset_tally(&Tally::beginning_at(self.node.ledger.size()))?;
-        }
-        repository.save_settings(old.changed(request, job.least_mode(), self.node.ledger.size()))?;
-        repository.change_retention(|retention| retention.usage = Usage::default())?;
-        job.tend(Effort::All)?;
-        job.reply()
     }
 }
 

@@ -1,22 +1,22 @@
 //! Lets restores and rescues read each pack of a store once.
 
-use super::Versions;
+use super::Repositories;
 use super::manifests::is_not_kept;
 use super::replica::Content;
-use crate::error::{Error, Result};
-use crate::node::snapshots::Snapshots;
-use crate::offsite::Slot;
+use crate::snapshots::Snapshots;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::manifest::{self, Manifest, Part};
 use wizefs_fs::packs::{Spool, Wanted};
 use wizefs_ledger::BucketId;
+use wizefs_stores::Slot;
 
 /// The packs that are fetched at once.
 const AT_ONCE: usize = 3;
 
 /// Do `work`, and fetch the packs that it is going to read meanwhile.
-pub(crate) fn fetching_ahead<T>(spools: &[Spool], work: impl FnOnce() -> T) -> T {
+pub fn fetching_ahead<T>(spools: &[Spool], work: impl FnOnce() -> T) -> T {
     let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {
         for spool in spools.iter().flat_map(|spool| [spool; AT_ONCE]) {
@@ -31,7 +31,7 @@ pub(crate) fn fetching_ahead<T>(spools: &[Spool], work: impl FnOnce() -> T) -> T
     })
 }
 
-impl Versions<'_> {
+impl Repositories {
     /// What each store must give of these contents, and the bytes that those take without their holes.
     fn wanted(&self, id: &BucketId, contents: impl IntoIterator<Item = Content>) -> Result<(Vec<Wanted>, u64)> {
         let Some(local) = self.packs(id).filter(|_| self.has_store()) else { return Ok((Vec::new(), 0)) };
@@ -50,7 +50,7 @@ impl Versions<'_> {
 
     /// A spool for each store that these contents are going to be read from, in this order. `new_files` has the bytes of those that
     /// replace no file.
-    pub(in crate::node) fn spools(
+    pub(crate) fn spools(
         &self,
         id: &BucketId,
         contents: impl IntoIterator<Item = Content>,
@@ -61,7 +61,7 @@ impl Versions<'_> {
     }
 
     /// The least room for those of these contents that come from a store.
-    pub(in crate::node) fn room_from_stores(&self, id: &BucketId, contents: Vec<Content>) -> Result<u64> {
+    pub(crate) fn room_from_stores(&self, id: &BucketId, contents: Vec<Content>) -> Result<u64> {
         Ok(self.wanted(id, contents)?.1)
     }
 
@@ -69,13 +69,8 @@ impl Versions<'_> {
     ///
     /// Its pages are spread over the packs of the whole history. A page is written after those below it, so the newest pack comes
     /// first, and none is needed twice.
-    pub(crate) fn spool_manifest(
-        &self,
-        id: &BucketId,
-        spool: &Spool,
-        visit: &mut dyn FnMut(&manifest::Entry),
-    ) -> Result<()> {
-        let latest = Snapshots::of(self.node, id).latest()?;
+    pub fn spool_manifest(&self, id: &BucketId, spool: &Spool, visit: &mut dyn FnMut(&manifest::Entry)) -> Result<()> {
+        let latest = Snapshots::of(&self.ledger, id).latest()?;
         let Some(head) = latest.and_then(|snapshot| snapshot.record.head()) else { return Ok(()) };
         let load = |part: Part| match self.read_part(id, part) {
             Err(error) if is_not_kept(&error) => Ok(None),

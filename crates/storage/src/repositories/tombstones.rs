@@ -3,84 +3,63 @@
 //! No machine fetches such a version, whichever is the home later. A copy that has it keeps it, because copies must survive a
 //! compromised home.
 
-use super::job::Job;
-use super::{Remote, Versions, rows};
-use crate::api::now_us;
-use crate::error::{Error, Kind, Result};
-use crate::node::snapshots::Record;
-use crate::offsite::notes::Erased;
+use super::Repositories;
+use crate::snapshots::Record;
+use crate::version_rows;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::now_us;
 use wizefs_ledger::stake::records::ERASED;
 use wizefs_ledger::store::Direction;
 use wizefs_ledger::{BucketId, Draft, Hash, Logged, Pair, Row, Statement, TxId};
+use wizefs_stores::notes::Erased;
 
 /// The number of puts in one record.
 const PUTS_PER_RECORD: usize = 512;
 /// The value of the row of a version that was erased on a copy. That gets no tombstone, because a copy may just have needed space.
-pub(super) const ON_COPY: &[u8] = b"copy";
+pub(crate) const ON_COPY: &[u8] = b"copy";
 
 #[derive(Default)]
-pub(super) struct Cache {
+pub(crate) struct Cache {
     /// With the height at which they were read.
     read: Mutex<BTreeMap<BucketId, (u64, Arc<Tombstones>)>>,
     /// The buckets whose erasures all have tombstones.
-    complete: Mutex<BTreeSet<BucketId>>,
+    pub(crate) complete: Mutex<BTreeSet<BucketId>>,
 }
 
 /// The tombstones of one bucket.
 #[derive(Default)]
-pub(in crate::node) struct Tombstones {
-    pub(in crate::node) puts: HashSet<TxId>,
+pub struct Tombstones {
+    pub puts: HashSet<TxId>,
     /// The index of the newest record.
-    pub(in crate::node) newest: Option<u64>,
+    pub newest: Option<u64>,
 }
 
 fn puts_in(value: &[u8]) -> impl Iterator<Item = TxId> {
     value.as_chunks().0.iter().copied().map(Hash)
 }
 
-impl Job<'_> {
-    pub(super) fn is_home(&self) -> bool {
-        self.bucket.record.owner == *self.node.wallet.public()
-    }
-
-    /// Call this after noting an erasure, so that it gets its tombstone even if the job then fails.
-    pub(super) fn mark_tombstones_due(&self) {
-        self.node.versions.tombstones.complete.lock().remove(&self.bucket.id);
-    }
-
-    /// Record the erasures that this job has noted.
-    pub(super) fn state_tombstones(&self) {
-        if self.is_home()
-            && let Err(error) = self.versions.complete_tombstones(&self.bucket.id)
-        {
-            // An erasure must work on a full disk. The survey of the copies retries this, and reports a failure.
-            tracing::warn!(bucket = %self.name, %error, "the other machines are not told of the erasure yet");
-        }
-    }
-}
-
-impl Versions<'_> {
+impl Repositories {
     fn each_tombstone_record(&self, id: &BucketId, mut visit: impl FnMut(Logged, &[u8]) -> Result<()>) -> Result<()> {
         let prefix = [ERASED, &id.0].concat();
         let mut from = prefix.clone();
-        while let Some((key, stored)) = self.node.ledger.nearest_value(&from, Direction::Forward)?
+        while let Some((key, stored)) = self.ledger.nearest_value(&from, Direction::Forward)?
             && key.starts_with(&prefix)
         {
             from = [&key[..], &[0]].concat();
-            if let Some(logged) = self.node.logged(&stored.txid)? {
+            if let Some(logged) = self.chain.logged(&stored.txid)? {
                 visit(logged, &stored.value)?;
             }
         }
         Ok(())
     }
 
-    pub(in crate::node) fn tombstones(&self, id: &BucketId) -> Result<Arc<Tombstones>> {
-        let cache = &self.node.versions.tombstones.read;
-        let height = self.node.ledger.tip().header.height;
+    pub fn tombstones(&self, id: &BucketId) -> Result<Arc<Tombstones>> {
+        let cache = &self.tombstones.read;
+        let height = self.ledger.tip().header.height;
         if let Some((_, known)) = cache.lock().get(id).filter(|(then, _)| *then == height) {
             return Ok(Arc::clone(known));
         }
@@ -98,16 +77,16 @@ impl Versions<'_> {
     }
 
     /// Record the erasures in a bucket of this machine that have no tombstone yet, as after a crash or an update.
-    pub(in crate::node) fn complete_tombstones(&self, id: &BucketId) -> Result<()> {
-        let ledger = &self.node.ledger;
-        let mut complete = self.node.versions.tombstones.complete.lock();
+    pub fn complete_tombstones(&self, id: &BucketId) -> Result<()> {
+        let ledger = &self.ledger;
+        let mut complete = self.tombstones.complete.lock();
         if complete.contains(id) || ledger.nodes().is_none() || !Record::are_allowed(ledger) {
             return Ok(());
         }
 
         let known = self.tombstones(id)?;
         let mut new: Vec<[u8; 32]> = Vec::new();
-        let scanned = ledger.local_scan(&Remote::forgotten_rows(id), &mut |key, value| {
+        let scanned = ledger.local_scan(&version_rows::forgotten_rows(id), &mut |key, value| {
             new.extend(key.last_chunk::<32>().filter(|put| value != ON_COPY && !known.puts.contains(&Hash(**put))));
             ControlFlow::Continue(())
         });
@@ -119,27 +98,27 @@ impl Versions<'_> {
             let pairs = Pair::setting(&key, Some(value)).map_err(|why| Error::new(Kind::Internal, why))?;
             let drafts =
                 pairs.into_iter().map(|pair| Draft { time_us: now_us(), statement: Statement::KeyValue(pair) });
-            self.node.state_all(drafts.collect())?;
+            self.chain.state_all(drafts.collect())?;
         }
         complete.insert(*id);
         drop(complete);
 
-        if new.is_empty() { Ok(()) } else { self.node.seal_or_keep() }
+        if new.is_empty() { Ok(()) } else { self.chain.seal_or_keep() }
     }
 
     /// Erase again what this machine itself has erased, because its root was restored from a backup.
-    pub(in crate::node) fn repeat_erasures(&self, id: &BucketId) -> Result<()> {
-        let ledger = &self.node.ledger;
+    pub fn repeat_erasures(&self, id: &BucketId) -> Result<()> {
+        let ledger = &self.ledger;
         let mut notes: Vec<Row> = Vec::new();
         self.each_tombstone_record(id, |logged, value| {
             let Some(author) = logged.transaction.as_ref().and_then(|it| it.author()) else { return Ok(()) };
-            if ledger.first_key(author)? != *self.node.wallet.public() {
+            if ledger.first_key(author)? != *self.ledger.own().public() {
                 return Ok(());
             }
 
             for put in puts_in(value) {
                 if !self.is_forgotten(id, &put)? {
-                    notes.push((rows::forgotten(id, &put), Some(Vec::new())));
+                    notes.push((version_rows::forgotten(id, &put), Some(Vec::new())));
                 }
             }
             Ok(())
@@ -148,14 +127,14 @@ impl Versions<'_> {
         if notes.is_empty() {
             return Ok(());
         }
-        notes.extend(Erased::default().row(&self.node.root, id));
+        notes.extend(Erased::default().row(&self.root, id));
         self.erase_soon(id, notes)
     }
 
     /// Write `notes`, and let the keeper erase the contents of forgotten versions.
-    pub(in crate::node) fn erase_soon(&self, id: &BucketId, mut notes: Vec<Row>) -> Result<()> {
-        notes.push(Remote::erasure_row(id)?);
-        self.node.ledger.write_local(&notes)?;
+    pub fn erase_soon(&self, id: &BucketId, mut notes: Vec<Row>) -> Result<()> {
+        notes.push(version_rows::erasure_row(id)?);
+        self.ledger.write_local(&notes)?;
         self.changed(id);
         Ok(())
     }

@@ -1,10 +1,10 @@
 //! The record of a snapshot: one value on the chain.
 
-use crate::api;
-use crate::node::versions::manifests;
+use crate::version_rows;
 use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicU64, Ordering};
+use wizefs_api as api;
 use wizefs_fs::manifest::Part;
 use wizefs_ledger::stake::records::{SNAPSHOT, snapshot_key};
 use wizefs_ledger::store::Direction;
@@ -16,24 +16,24 @@ const MAX_PUTS: usize = 100;
 /// FORMAT.md describes the fields.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Record {
-    pub(in crate::node) change: u64,
-    pub(in crate::node) since: u64,
+pub struct Record {
+    pub change: u64,
+    pub since: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(in crate::node) gaps: Vec<(u64, u64)>,
+    pub gaps: Vec<(u64, u64)>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(in crate::node) quiet: Vec<u64>,
+    pub quiet: Vec<u64>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(in crate::node) long: Vec<(u64, u64, u64)>,
-    pub(in crate::node) partial: u64,
+    pub long: Vec<(u64, u64, u64)>,
+    pub partial: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(in crate::node) unsure: Vec<u64>,
+    pub unsure: Vec<u64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(in crate::node) requested: bool,
+    pub requested: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(in crate::node) manifest: Option<(String, u64)>,
+    pub manifest: Option<(String, u64)>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(in crate::node) origin: Option<u64>,
+    pub origin: Option<u64>,
 }
 
 /// The next possible key in a direction. `None` if `key` is none of this bucket's.
@@ -46,24 +46,24 @@ pub(super) fn neighbour(bucket: &BucketId, key: &[u8], direction: Direction) -> 
 
 impl Record {
     /// Any node can state a value, so one that is no record is skipped.
-    pub(crate) fn parse(value: &[u8]) -> Option<Record> {
+    pub fn parse(value: &[u8]) -> Option<Record> {
         serde_json::from_slice(value).ok()
     }
 
     /// The record that a transaction states for this bucket.
-    pub(in crate::node) fn stated_in(transaction: &Transaction, bucket: &BucketId) -> Option<Record> {
+    pub(crate) fn stated_in(transaction: &Transaction, bucket: &BucketId) -> Option<Record> {
         let Body::KeyValue(pair) = transaction.body()? else { return None };
         pair.key.strip_prefix(SNAPSHOT)?.strip_prefix(&bucket.0)?;
         Record::parse(api::whole_value(pair)?)
     }
 
     /// Whether a rescue may prefer an earlier snapshot. After `sync`, the user relies on all files that it has not named.
-    pub(in crate::node) fn may_be_skipped(&self) -> bool {
+    pub fn may_be_skipped(&self) -> bool {
         !self.unsure.is_empty() && !self.requested
     }
 
     /// Whether the change with this number was late at a time, because its file was written already.
-    pub(super) fn is_late(&self, number: u64, time_us: u64) -> bool {
+    pub(crate) fn is_late(&self, number: u64, time_us: u64) -> bool {
         if let Some((.., quiet_us)) = self.long.iter().find(|(_, end, _)| *end == number) {
             return *quiet_us <= time_us;
         }
@@ -72,30 +72,24 @@ impl Record {
     }
 
     /// The later changes that may be about a file which the log lacked after the change with this number.
-    pub(super) fn awaited_after(&self, number: u64) -> Vec<RangeInclusive<u64>> {
+    pub(crate) fn awaited_after(&self, number: u64) -> Vec<RangeInclusive<u64>> {
         let joined = self.gaps.iter().filter(|(start, end)| (*start..*end).contains(&number));
         let long = self.long.iter().filter(|(start, end, _)| (*start..*end).contains(&number));
         joined.map(|(_, end)| number + 1..=*end).chain(long.map(|(_, end, _)| *end..=*end)).collect()
     }
 
     /// The head of its manifest.
-    pub(crate) fn head(&self) -> Option<Part> {
+    pub fn head(&self) -> Option<Part> {
         let (hash, size) = self.manifest.as_ref()?;
         Some(Part::new(hash.parse::<Hash>().ok()?.0, *size))
     }
 
     /// Whether the chain accepts records. Under stake, a node of an earlier program would refuse their key.
-    pub(in crate::node) fn are_allowed(ledger: &Ledger) -> bool {
+    pub(crate) fn are_allowed(ledger: &Ledger) -> bool {
         ledger.nodes().is_none_or(|nodes| !nodes.is_staked() || nodes.has_rules_3())
     }
 
-    pub(in crate::node) fn state(
-        &self,
-        ledger: &Ledger,
-        bucket: &BucketId,
-        time_us: u64,
-        rows: &[Row],
-    ) -> Result<(), LedgerError> {
+    pub fn state(&self, ledger: &Ledger, bucket: &BucketId, time_us: u64, rows: &[Row]) -> Result<(), LedgerError> {
         /// Orders the records that wait for the same block, even if the clock goes back.
         static SERIAL: AtomicU64 = AtomicU64::new(0);
         if !Record::are_allowed(ledger) {
@@ -112,7 +106,7 @@ impl Record {
 }
 
 /// State a snapshot that a bucket has taken.
-pub(in crate::node) fn submit(
+pub(crate) fn submit(
     ledger: &Ledger,
     bucket: &BucketId,
     snapshot: &wizefs_fs::change::Snapshot,
@@ -131,7 +125,7 @@ pub(in crate::node) fn submit(
         origin: None,
     };
 
-    let rows = Vec::from_iter(manifest.and_then(|written| manifests::row_of(bucket, written)));
+    let rows = Vec::from_iter(manifest.and_then(|written| version_rows::row_of(bucket, written)));
     match record.state(ledger, bucket, snapshot.time_us, &rows) {
         // Later changes must not wait behind a record that can never be accepted.
         Err(LedgerError::Refused(why)) => {

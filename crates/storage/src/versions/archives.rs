@@ -2,27 +2,26 @@
 //!
 //! It is one content in separate packs of each store, under an id that the ledger does not know. So no sweep of its bucket touches it.
 
+use super::Versions;
 use super::job::Job;
 use super::outflow::Outflow;
-use super::replica::{Replica, Sent};
 use super::sender::Intake;
-use super::settings::Settings;
-use super::{Versions, rows};
-use crate::api::VersionsMode;
-use crate::atomic_file::Replacement;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::buckets::conf::bucket_id;
-use crate::node::copies::Copies;
-use crate::offsite::Slot;
-use crate::offsite::notes::{self, Rows};
-use crate::registry::BucketConf;
+use crate::catalog::conf::bucket_id;
+use crate::repositories::replica::{Replica, Sent};
+use crate::repositories::settings::Settings;
+use crate::version_rows;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fs::File;
 use std::io::{self, Read, Seek};
 use std::path::Path;
+use wizefs_api::VersionsMode;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::atomic_file::Replacement;
+use wizefs_datadir::registry::BucketConf;
 use wizefs_fs::{FsError, ZipBucket};
 use wizefs_ledger::{BucketId, Row};
+use wizefs_stores::Slot;
+use wizefs_stores::notes::{self, Rows};
 
 /// The row that describes a stored archive. It outlasts the packs, because the store keeps a deleted bucket for a while.
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -33,11 +32,6 @@ struct Kept {
     rows: Rows,
 }
 
-#[derive(Clone, Copy)]
-pub(crate) struct Archives<'n> {
-    node: &'n Node,
-}
-
 fn row_key(bucket: &BucketId) -> Vec<u8> {
     [notes::ARCHIVES, &bucket.0].concat()
 }
@@ -46,43 +40,40 @@ fn hash_of(content: impl Read) -> io::Result<[u8; 32]> {
     Ok(blake3::Hasher::new().update_reader(content)?.finalize().into())
 }
 
-impl<'n> Archives<'n> {
-    pub(crate) fn of(node: &'n Node) -> Archives<'n> {
-        Archives { node }
-    }
-
+impl Versions {
     /// The id of the packs with the archive of a bucket. It also leads from that id back to the bucket.
-    pub(crate) fn packs_id(bucket: &BucketId) -> BucketId {
+    pub fn archive_packs_id(bucket: &BucketId) -> BucketId {
         wizefs_ledger::Hash(bucket.0.map(|byte| !byte))
     }
 
     /// The description of a bucket, if it is such an archive. It may be deleted.
-    pub(super) fn protected(&self, bucket: &BucketId) -> Option<BucketConf> {
-        self.node.live_or_kept_conf(bucket).filter(|conf| conf.passfile.is_some())
+    pub(super) fn protected_archive(&self, bucket: &BucketId) -> Option<BucketConf> {
+        self.catalog.live_or_kept_conf(bucket).filter(|conf| conf.passfile.is_some())
     }
 
-    fn kept(&self, bucket: &BucketId) -> Result<Option<Kept>> {
-        rows::get(&self.node.ledger, &row_key(bucket))
+    fn kept_archive(&self, bucket: &BucketId) -> Result<Option<Kept>> {
+        version_rows::get(&self.ledger, &row_key(bucket))
     }
 
     /// Whether the archive of a bucket was stored. Parts of it may be lost since.
-    pub(crate) fn was_stored(&self, bucket: &BucketId) -> Result<bool> {
-        Ok(self.kept(bucket)?.is_some())
+    pub fn was_archive_stored(&self, bucket: &BucketId) -> Result<bool> {
+        Ok(self.kept_archive(bucket)?.is_some())
     }
 
     /// Whether some store still has packs with the archive of a bucket.
-    pub(super) fn is_backed_up(&self, bucket: &BucketId) -> Result<bool> {
-        Ok(self.was_stored(bucket)? && Versions::of(self.node).bytes_offsite(&Archives::packs_id(bucket))? > 0)
+    pub(super) fn is_archive_backed_up(&self, bucket: &BucketId) -> Result<bool> {
+        Ok(self.was_archive_stored(bucket)?
+            && self.repositories.bytes_offsite(&Versions::archive_packs_id(bucket))? > 0)
     }
 
-    fn is_in(&self, replica: &Replica, bucket: &BucketId) -> Result<bool> {
-        self.kept(bucket)?.map_or(Ok(false), |kept| replica.has((kept.size, kept.blake3)))
+    fn is_archive_in(&self, replica: &Replica, bucket: &BucketId) -> Result<bool> {
+        self.kept_archive(bucket)?.map_or(Ok(false), |kept| replica.has((kept.size, kept.blake3)))
     }
 
     /// Why a store lacks an archive.
-    pub(super) fn shortfall(&self, slot: Slot, bucket: &BucketId) -> Result<Option<String>> {
-        let replica = Versions::of(self.node).replica(slot, &Archives::packs_id(bucket))?;
-        if self.is_in(&replica, bucket)? {
+    pub(super) fn archive_shortfall(&self, slot: Slot, bucket: &BucketId) -> Result<Option<String>> {
+        let replica = self.repositories.replica(slot, &Versions::archive_packs_id(bucket))?;
+        if self.is_archive_in(&replica, bucket)? {
             return Ok(None);
         }
         let failure = replica.failure.lock().clone();
@@ -91,8 +82,9 @@ impl<'n> Archives<'n> {
 
     /// Write the archive of a bucket to a path that is free, or has it already. Returns whether it is whole. Otherwise its lost
     /// parts are zeros, so that the other members can be read.
-    pub(crate) fn write(&self, bucket: &BucketId, path: &Path) -> Result<bool> {
-        let kept = self.kept(bucket)?.ok_or_else(|| Error::new(Kind::NotKept, "the store lacks its archive"))?;
+    pub fn write_archive(&self, bucket: &BucketId, path: &Path) -> Result<bool> {
+        let kept =
+            self.kept_archive(bucket)?.ok_or_else(|| Error::new(Kind::NotKept, "the store lacks its archive"))?;
         if path.symlink_metadata().is_ok() {
             let is_same = path.is_file() && File::open(path).and_then(hash_of).is_ok_and(|hash| hash == kept.blake3);
             let taken = Error::new(Kind::FileExists, format!("{} exists", path.display()));
@@ -102,7 +94,7 @@ impl<'n> Archives<'n> {
         let unwritten = |e: io::Error| Error::io(Kind::Failed, format!("cannot write {}", path.display()), &e);
         std::fs::create_dir_all(path.parent().unwrap_or(path)).map_err(unwritten)?;
         let (unfinished, mut file) = Replacement::file_beside(path, "rescue").map_err(unwritten)?;
-        let packs = Versions::of(self.node).remote(Slot::FIRST).packs(&Archives::packs_id(bucket))?;
+        let packs = self.remote(Slot::FIRST).packs(&Versions::archive_packs_id(bucket))?;
         packs.salvage_content(kept.size, &kept.blake3, &mut file)?;
 
         let hash = file.rewind().and_then(|()| hash_of(file)).map_err(unwritten)?;
@@ -112,58 +104,56 @@ impl<'n> Archives<'n> {
 
     /// Bring a bucket back as its archive: to its old path if it `may_adopt` that and can, and otherwise into the root. Also returns
     /// whether it is whole.
-    pub(crate) fn rescue(&self, saved: &BucketConf, may_adopt: bool) -> Result<(BucketConf, bool)> {
+    pub fn rescue_archive(&self, saved: &BucketConf, may_adopt: bool) -> Result<(BucketConf, bool)> {
         let id = bucket_id(saved)?;
         let mut conf = saved.clone();
-        self.node.registry.lock().make_state_dir(&conf.origin)?;
+        self.catalog.registry.lock().make_state_dir(&conf.origin)?;
 
-        let is_whole = match may_adopt.then(|| self.write(&id, &conf.originpath)) {
+        let is_whole = match may_adopt.then(|| self.write_archive(&id, &conf.originpath)) {
             Some(Ok(is_whole)) => is_whole,
             // If the cause is not that path, the second try reports it.
             _ => {
                 conf.adopted = false;
-                conf.originpath = self.node.registry.lock().own_backing(&conf.origin, conf.kind()?);
+                conf.originpath = self.catalog.registry.lock().own_backing(&conf.origin, conf.kind()?);
                 // An interrupted rescue may have left a damaged one.
                 drop(std::fs::remove_file(&conf.originpath));
-                self.write(&id, &conf.originpath)?
+                self.write_archive(&id, &conf.originpath)?
             }
         };
 
-        let rows = self.kept(&id)?.into_iter().flat_map(|kept| kept.rows);
+        let rows = self.kept_archive(&id)?.into_iter().flat_map(|kept| kept.rows);
         let rows: Vec<Row> = rows.map(|(key, value)| (key, Some(value))).collect();
-        self.node.ledger.write_local(&rows).and_then(|()| self.node.ledger.sync())?;
-        self.node.registry.lock().put_bucket(&conf)?;
+        self.ledger.write_local(&rows).and_then(|()| self.ledger.sync())?;
+        self.catalog.registry.lock().put_bucket(&conf)?;
         Ok((conf, is_whole))
     }
-}
 
-impl Archives<'_> {
     /// Add the archive of a bucket to a store, if it is protected. A failure shows in what the store lacks.
-    pub(super) fn send(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
+    pub(super) fn send_archive(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
         let id = &job.bucket.id;
-        let Some(conf) = self.protected(id) else { return self.send_from_stores(job, slot, outflow) };
-        let replica = job.versions.replica(slot, &Archives::packs_id(id))?;
+        let Some(conf) = self.protected_archive(id) else { return self.send_archive_from_stores(job, slot, outflow) };
+        let replica = job.versions.repositories.replica(slot, &Versions::archive_packs_id(id))?;
         // An archive that has changed is not read again in each round.
         let has_failed = replica.sent().is_surveyed && replica.failure.lock().is_some();
-        if conf.importing || has_failed || self.is_in(&replica, id)? {
+        if conf.importing || has_failed || self.is_archive_in(&replica, id)? {
             return Ok(());
         }
 
         self.end_clear_copies(job)?;
         replica.mark_as_begun()?;
-        let stored = self.store(&conf, &mut Intake::new(job, &replica, outflow));
+        let stored = self.store_archive(&conf, &mut Intake::new(job, &replica, outflow));
         outflow.expect_flowing()?;
         *replica.failure.lock() = stored.as_ref().err().map(|error| error.message.clone());
         replica.save(&Sent { is_surveyed: true, lacking: stored.is_err().into(), ..replica.sent() })?;
 
         let Ok(kept) = stored else { return Ok(()) };
-        Ok(notes::write_backed_up(self.node.root(), job.ledger, rows::set(row_key(id), &kept)?)?)
+        Ok(notes::write_backed_up(&self.root, job.ledger, version_rows::set(row_key(id), &kept)?)?)
     }
 
     /// After a rescue, only the stores have the archive of a deleted bucket.
-    fn send_from_stores(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
-        let Some(kept) = self.kept(&job.bucket.id)? else { return Ok(()) };
-        let replica = job.versions.replica(slot, &Archives::packs_id(&job.bucket.id))?;
+    fn send_archive_from_stores(&self, job: &Job<'_>, slot: Slot, outflow: &mut Outflow<'_>) -> Result<()> {
+        let Some(kept) = self.kept_archive(&job.bucket.id)? else { return Ok(()) };
+        let replica = job.versions.repositories.replica(slot, &Versions::archive_packs_id(&job.bucket.id))?;
         let content = (kept.size, kept.blake3);
         if replica.has(content)? {
             return Ok(());
@@ -178,7 +168,7 @@ impl Archives<'_> {
     /// The mode `present` has kept the members in the clear. That ends before the archive itself is first stored.
     fn end_clear_copies(&self, job: &Job<'_>) -> Result<()> {
         let settings = job.repository.settings();
-        if settings.mode != VersionsMode::Present || self.was_stored(&job.bucket.id)? || job.is_frozen()? {
+        if settings.mode != VersionsMode::Present || self.was_archive_stored(&job.bucket.id)? || job.is_frozen()? {
             return Ok(());
         }
         let job = Job::begin(job.versions, job.repository, job.watch)?;
@@ -187,9 +177,9 @@ impl Archives<'_> {
         job.erase_all()
     }
 
-    fn store(&self, conf: &BucketConf, intake: &mut Intake<'_, '_>) -> Result<Kept> {
+    fn store_archive(&self, conf: &BucketConf, intake: &mut Intake<'_, '_>) -> Result<Kept> {
         let path = &conf.originpath;
-        let recorded = ZipBucket::recorded_archive(&*Copies::of(self.node).sink_of(conf)?)?;
+        let recorded = ZipBucket::recorded_archive(&*self.buckets.sink_of(conf)?)?;
         let changed = || Error::new(Kind::Damaged, format!("{} has changed since its import", path.display()));
         let (size, blake3) = recorded.ok_or_else(changed)?;
 
@@ -202,6 +192,6 @@ impl Archives<'_> {
             }
             Ok(()) => {}
         }
-        Ok(Kept { size, blake3, rows: notes::scan(&self.node.ledger, &bucket_id(conf)?.0)? })
+        Ok(Kept { size, blake3, rows: notes::scan(&self.ledger, &bucket_id(conf)?.0)? })
     }
 }

@@ -1,14 +1,15 @@
 //! Reads all packs of a bucket, and heals damaged records from the present files.
 
 use super::Versions;
-use super::job::{Effort, Job, stopped};
-use super::rows;
-use crate::api::lines::Watch;
-use crate::api::{self, VersionsMode};
-use crate::error::{Error, Result};
-use crate::name::BucketName;
-use crate::node::health::check_times::{CheckTimes, Target};
+use super::job::{Job, stopped};
+use crate::catalog::check_files::Target;
+use crate::repositories::repository::Effort;
+use crate::version_rows;
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Result};
+use wizefs_api::lines::Watch;
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, VersionsMode};
 use wizefs_fs::FsError;
 use wizefs_fs::packs::Checked;
 use wizefs_ledger::BucketId;
@@ -35,7 +36,8 @@ impl Job<'_> {
 
     /// Count all of the history again, because records have come or gone. If it is interrupted, the next job begins it again.
     pub(super) fn recount(&self) -> Result<()> {
-        let [asked, begun] = [rows::RECOUNT, rows::RECOUNTING].map(|tag| rows::key(&self.bucket.id, tag, &[]));
+        let [asked, begun] =
+            [version_rows::RECOUNT, version_rows::RECOUNTING].map(|tag| version_rows::key(&self.bucket.id, tag, &[]));
         self.ledger.write_local(&[(asked, None), (begun.clone(), Some(Vec::new()))])?;
 
         self.count()?;
@@ -47,36 +49,36 @@ impl Job<'_> {
     }
 }
 
-impl Versions<'_> {
+impl Versions {
     /// Whether a new count is asked for or unfinished. Until its end, the tally may have versions that are gone.
     pub(super) fn is_recount_due(&self, id: &BucketId) -> Result<bool> {
-        let has_row = |tag: u8| self.node.ledger.local(&rows::key(id, tag, &[])).map_err(Error::from);
-        Ok(has_row(rows::RECOUNT)?.is_some() || has_row(rows::RECOUNTING)?.is_some())
+        let has_row = |tag: u8| self.ledger.local(&version_rows::key(id, tag, &[])).map_err(Error::from);
+        Ok(has_row(version_rows::RECOUNT)?.is_some() || has_row(version_rows::RECOUNTING)?.is_some())
     }
 
     /// Compare each record with its id. Other jobs do not wait for the reading, because this may take hours.
     ///
     /// # Errors
     /// The packs cannot be read.
-    pub(crate) fn check(&self, name: &BucketName, watch: Watch<'_>) -> Result<api::PacksChecked> {
+    pub fn check(&self, name: &BucketName, watch: Watch<'_>) -> Result<api::PacksChecked> {
         let checked = self.check_from(name, 0, &|_| ControlFlow::Continue(()), watch)?;
-        CheckTimes::of(self.node).note(&Target::Versions(name.clone()));
+        self.check_times.note(&Target::Versions(name.clone()));
         Ok(checked)
     }
 
     /// As [`Versions::check`], from the pack with this number on. `reach` gets the result so far after each pack.
-    pub(crate) fn check_from(
+    pub fn check_from(
         &self,
         name: &BucketName,
         first_pack: u64,
         reach: &dyn Fn(&Checked) -> ControlFlow<()>,
         watch: Watch<'_>,
     ) -> Result<api::PacksChecked> {
-        let repository = self.repository(&self.named(name)?)?;
+        let repository = self.repositories.repository(&self.repositories.named(name)?)?;
         repository.close_contents();
         let checked = repository.packs.check(first_pack, &mut |so_far| {
             reach(so_far)?;
-            match self.node.is_stopping() {
+            match self.runner.is_stopping() {
                 true => ControlFlow::Break(()),
                 false => watch(api::Progress { files: 0, bytes: so_far.bytes }),
             }
@@ -86,7 +88,7 @@ impl Versions<'_> {
             error => Error::from(error),
         })?;
         let watch = |more: api::Progress| watch(api::Progress { bytes: bytes + more.bytes, ..more });
-        let job = Job::begin(*self, &repository, &watch)?;
+        let job = Job::begin(self, &repository, &watch)?;
         // A sweep may have read such records again already.
         if repository.packs.retry_damaged() || repository.tally().missed > 0 {
             job.finish_erasure()?;
@@ -101,7 +103,7 @@ impl Versions<'_> {
             r#type: "versions".to_owned(),
             bucket: name.clone(),
             bytes,
-            only_offsite: self.bytes_offsite(&repository.id)?,
+            only_offsite: self.repositories.bytes_offsite(&repository.id)?,
             damaged,
             not_kept,
             problem: self.state_of(&repository)?.problem,
@@ -112,9 +114,9 @@ impl Versions<'_> {
     ///
     /// # Errors
     /// The packs cannot be read.
-    pub(crate) fn reindex(&self, name: &BucketName) -> Result<api::Reindexed> {
-        let repository = self.repository(&self.named(name)?)?;
-        let job = Job::begin(*self, &repository, &super::unwatched)?;
+    pub fn reindex(&self, name: &BucketName) -> Result<api::Reindexed> {
+        let repository = self.repositories.repository(&self.repositories.named(name)?)?;
+        let job = Job::begin(self, &repository, &crate::repositories::unwatched)?;
         // The bytes of an unfinished erasure must not come back.
         job.finish_erasure()?;
         let records = repository.packs.reindex()?;

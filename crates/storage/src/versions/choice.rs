@@ -3,36 +3,37 @@
 //! A document that has only passed through keeps its versions. If one was moved away and restored at its old path, the versions
 //! before the move belong to the restored file.
 
+use super::Versions;
 use super::job::Job;
-use crate::api::{self, WhyKept};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::documents::Documents;
-use crate::node::past::special_names::companions;
-use crate::node::{Node, past};
+use crate::chain;
+use crate::documents::Documents;
+use crate::documents::special_names::companions;
+use crate::ledger_paths::{self, tree_path};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ffi::OsStr;
 use std::ops::{ControlFlow, RangeInclusive};
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, WhyKept};
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{BucketId, EventKind, FileOp, History, Logged, Order, Past, Replaced, TreePath, TxId};
+use wizefs_ledger::{BucketId, EventKind, FileOp, LogScope, Logged, Order, Past, Replaced, TreePath, TxId};
 
 /// The replaced contents that a path means.
 #[derive(Default)]
-pub(super) struct Choice {
+pub struct Choice {
     /// In the order of the log.
-    pub(super) chosen: Vec<Replaced>,
+    pub chosen: Vec<Replaced>,
     /// Those that were at the path, and belong to a document which is elsewhere now. Each has the path of that document.
-    pub(super) of_others: Vec<(Replaced, TreePath)>,
+    pub of_others: Vec<(Replaced, TreePath)>,
     /// Those of a deleted folder into whose place another one was moved.
-    pub(super) of_namesakes: Vec<Replaced>,
+    pub of_namesakes: Vec<Replaced>,
     /// Those that `--since` spares.
-    pub(super) spared: Vec<(Replaced, WhyKept)>,
+    pub spared: Vec<(Replaced, WhyKept)>,
     /// The present files elsewhere that belong to it: in the trash, or the backups of editors. Each has its size.
-    pub(super) leftovers: BTreeMap<TreePath, u64>,
+    pub leftovers: BTreeMap<TreePath, u64>,
     /// The documents that belong to it.
-    pub(super) documents: HashSet<u64>,
+    pub documents: HashSet<u64>,
 }
 
 /// Whom the versions of some documents belong to. A home is a path outside the chosen one.
@@ -48,11 +49,15 @@ struct Owners {
 }
 
 /// Where the ledger has `path`. Pending changes become final first, because a content counts as replaced only then.
-pub(super) fn stored_path(node: &Node, (name, id): (&BucketName, &BucketId), path: &BucketPath) -> Result<TreePath> {
-    if past::has_pending(node, id) {
-        node.seal()?;
+pub fn stored_path(versions: &Versions, (name, id): (&BucketName, &BucketId), path: &BucketPath) -> Result<TreePath> {
+    if chain::has_pending(&versions.ledger, id) {
+        versions.chain.seal()?;
     }
-    if path.is_root() || !node.is_encrypted(id)? { tree_path(path) } else { node.bucket(name)?.tree_path(path) }
+    if path.is_root() || !versions.catalog.is_encrypted(id)? {
+        tree_path(path)
+    } else {
+        versions.buckets.bucket(name)?.tree_path(path)
+    }
 }
 
 impl Job<'_> {
@@ -60,7 +65,7 @@ impl Job<'_> {
     ///
     /// # Errors
     /// [`Kind::FileMissing`] if no transaction is about that path.
-    pub(super) fn choose(&self, past: &Past, top: &TreePath, end: u64) -> Result<Choice> {
+    pub fn choose(&self, past: &Past, top: &TreePath, end: u64) -> Result<Choice> {
         let mut choice = Choice::default();
         if top.is_root() {
             self.each_replaced(past, 0..end, &mut |row| {
@@ -70,7 +75,7 @@ impl Job<'_> {
             return Ok(choice);
         }
 
-        let keys = self.node.unlocked_keys(&self.bucket.id);
+        let keys = self.versions.buckets.unlocked_keys(&self.bucket.id);
         let documents = Documents::new(self.ledger, past, keys.as_deref());
         let passed = past.documents_ever_at(self.ledger, top)?;
         if passed.is_empty() && !documents.is_known(top)? {
@@ -122,7 +127,7 @@ impl Job<'_> {
     /// The puts that were overwritten or removed below a path. After an erased move, the index has them only under their old paths.
     fn puts_replaced_below(&self, top: &TreePath, end: u64) -> Result<HashSet<TxId>> {
         let mut puts: HashSet<TxId> = HashSet::new();
-        let history = History::Bucket(self.bucket.id);
+        let history = LogScope::Bucket(self.bucket.id);
         let visited = self.ledger.visit_history(&history, Order::OldestFirst, None, &mut |logged| {
             if let Some(Logged { index: Some(index), transaction: Some(transaction), .. }) = logged
                 && let Some(file) = transaction.file()
@@ -180,8 +185,8 @@ impl Job<'_> {
     }
 
     /// Add the swap files and backups in which editors have kept the text of the chosen documents.
-    pub(super) fn add_companions(&self, past: &Past, top: &TreePath, end: u64, choice: &mut Choice) -> Result<()> {
-        let keys = self.node.unlocked_keys(&self.bucket.id);
+    pub fn add_companions(&self, past: &Past, top: &TreePath, end: u64, choice: &mut Choice) -> Result<()> {
+        let keys = self.versions.buckets.unlocked_keys(&self.bucket.id);
         let documents = Documents::new(self.ledger, past, keys.as_deref());
 
         for stored in self.names_outside(past, &documents, top, choice)? {
@@ -196,7 +201,7 @@ impl Job<'_> {
             for companion in companions(name.as_bytes()) {
                 // These fail only for a name that is too long, which cannot have existed.
                 let Ok(path) = folder.join(OsStr::from_bytes(&companion)) else { continue };
-                let Ok(path) = past::stored_path(keys.as_deref(), &path) else { continue };
+                let Ok(path) = ledger_paths::stored_path(keys.as_deref(), &path) else { continue };
                 if documents.is_known(&path)? {
                     let times = if stored == *top { None } else { Some(self.tenures(past, &stored, choice)?) };
                     self.add_companion(past, (path, end), times.as_deref(), choice)?;
@@ -316,7 +321,7 @@ impl Job<'_> {
     }
 
     /// Why a content stays when the versions with the puts `going` are erased: the path of a file or version that needs it.
-    pub(super) fn needed_by(
+    pub fn needed_by(
         &self,
         past: &Past,
         blake3: &[u8; 32],
@@ -357,7 +362,7 @@ impl Job<'_> {
     }
 
     /// The present files below `top`, of which an erasure takes only the earlier contents.
-    pub(super) fn count_present(&self, past: &Past, top: &TreePath) -> Result<u64> {
+    pub fn count_present(&self, past: &Past, top: &TreePath) -> Result<u64> {
         let entry = past.entry(self.ledger, past.end(), top)?;
         let mut count = u64::from(entry.is_some_and(|entry| entry.hashed().is_some()));
         let walked = past.walk(self.ledger, past.end(), top, &mut |path, entry| {

@@ -1,40 +1,40 @@
 //! The versions of a copy. It begins with the mode of its home, and fetches the contents that were replaced before it got them.
 
+use super::Versions;
 use super::fill::Watched;
 use super::job::Job;
-use super::repository::Repository;
-use super::settings::{Settings, Source};
-use super::tally::Tally;
-use super::{Versions, rows, unwatched};
-use crate::api::VersionsMode;
-use crate::error::{Error, Kind, Result};
-use crate::node::cluster::Cluster;
-use crate::node::copies::Copies;
-use crate::peer::Wanted;
-use crate::peer::copying::Keeping;
+use crate::repositories::repository::Repository;
+use crate::repositories::settings::{Settings, Source};
+use crate::repositories::tally::Tally;
+use crate::repositories::unwatched;
+use crate::version_rows;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{BucketId, History, Order, Replaced};
+use wizefs_api::VersionsMode;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_ledger::{BucketId, LogScope, Order, Replaced};
+use wizefs_peer::Wanted;
+use wizefs_peer::copying::Keeping;
 
-impl Versions<'_> {
+impl Versions {
     /// The row of a new copy, which says that it must still learn the mode of its home.
-    pub(in crate::node) fn row_of_new_copy(id: &BucketId) -> wizefs_ledger::Row {
-        (rows::key(id, rows::UNASKED, &[]), Some(Vec::new()))
+    pub fn row_of_new_copy(id: &BucketId) -> wizefs_ledger::Row {
+        (version_rows::key(id, version_rows::UNASKED, &[]), Some(Vec::new()))
     }
 
-    pub(in crate::node) fn is_unasked(&self, id: &BucketId) -> Result<bool> {
-        Ok(self.node.ledger.local(&rows::key(id, rows::UNASKED, &[]))?.is_some())
+    pub fn is_unasked(&self, id: &BucketId) -> Result<bool> {
+        Ok(self.ledger.local(&version_rows::key(id, version_rows::UNASKED, &[]))?.is_some())
     }
 
     /// What this machine keeps of a bucket, for a new copy. `None` if nobody has chosen a mode.
     ///
     /// # Errors
     /// [`Kind::BucketUnknown`] if this machine does not know that yet.
-    pub(crate) fn keeping(&self, id: &BucketId) -> Result<Option<Keeping>> {
-        if self.node.backing_of(id)?.is_none() || self.is_unasked(id)? {
+    pub fn keeping(&self, id: &BucketId) -> Result<Option<Keeping>> {
+        if self.catalog.backing_of(id)?.is_none() || self.is_unasked(id)? {
             return Err(Error::new(Kind::BucketUnknown, "this node does not have the bucket yet"));
         }
-        let repository = self.repository(id)?;
+        let repository = self.repositories.repository(id)?;
         let (settings, tally) = (repository.settings(), repository.tally());
         let complete_from = if tally.needs_survey { tally.followed } else { tally.gap.map_or(0, |gap| gap + 1) };
         Ok((settings.source != Source::Nobody).then_some(Keeping { mode: settings.mode, complete_from }))
@@ -44,22 +44,18 @@ impl Versions<'_> {
     ///
     /// # Errors
     /// The settings cannot be saved.
-    pub(in crate::node) fn begin_copy(
-        &self,
-        id: &BucketId,
-        ask: impl FnOnce() -> Result<Option<Keeping>>,
-    ) -> Result<()> {
+    pub fn begin_copy(&self, id: &BucketId, ask: impl FnOnce() -> Result<Option<Keeping>>) -> Result<()> {
         if !self.is_unasked(id)? {
             return Ok(());
         }
         let Ok(keeping) = ask() else { return Ok(()) };
-        let repository = self.repository(id)?;
-        let job = Job::begin(*self, &repository, &unwatched)?;
-        let ledger = &self.node.ledger;
+        let repository = self.repositories.repository(id)?;
+        let job = Job::begin(self, &repository, &unwatched)?;
+        let ledger = &self.ledger;
         let Some(keeping) = keeping.filter(|_| repository.settings().source == Source::Nobody) else {
-            return Ok(ledger.write_local(&[(rows::key(id, rows::UNASKED, &[]), None)])?);
+            return Ok(ledger.write_local(&[(version_rows::key(id, version_rows::UNASKED, &[]), None)])?);
         };
-        let mode = if keeping.mode == VersionsMode::Off { self.least_mode() } else { keeping.mode };
+        let mode = if keeping.mode == VersionsMode::Off { self.repositories.least_mode() } else { keeping.mode };
         let settings = Settings::new(mode, Source::File);
         let followed = match keeping.mode {
             VersionsMode::On => job.past()?.end_at_time(ledger, settings.protected_since_us())?,
@@ -73,10 +69,10 @@ impl Versions<'_> {
     /// Whether this is a copy whose home has recorded changes that are not counted yet. Their contents may not have arrived.
     pub(super) fn is_behind(&self, repository: &Repository, tally: &Tally) -> Result<bool> {
         let mut is_behind = false;
-        if Copies::of(self.node).is_copy(&repository.id)? {
-            let history = History::Bucket(repository.id);
+        if self.catalog.is_copy(&repository.id)? {
+            let history = LogScope::Bucket(repository.id);
             let visited =
-                self.node.ledger.visit_history(&history, Order::OldestFirst, Some(tally.followed), &mut |logged| {
+                self.ledger.visit_history(&history, Order::OldestFirst, Some(tally.followed), &mut |logged| {
                     is_behind = logged.is_some();
                     if is_behind { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
                 });
@@ -88,14 +84,15 @@ impl Versions<'_> {
     /// Whether this is a copy that may still get replaced contents from its home.
     pub(crate) fn is_fetching(&self, id: &BucketId) -> bool {
         let is_behind = |repository: &Repository| self.is_behind(repository, &repository.tally()).unwrap_or(false);
-        self.mode(id) == VersionsMode::On && self.repository(id).is_ok_and(|repository| is_behind(&repository))
+        self.repositories.mode(id) == VersionsMode::On
+            && self.repositories.repository(id).is_ok_and(|repository| is_behind(&repository))
     }
 
     /// A copy has tried all paths that changed before the log had this size.
-    pub(in crate::node) fn copied(&self, id: &BucketId, size: u64) {
-        if let Ok(repository) = self.repository(id) {
+    pub fn copied(&self, id: &BucketId, size: u64) {
+        if let Ok(repository) = self.repositories.repository(id) {
             repository.copied.fetch_max(size, Ordering::AcqRel);
-            self.changed(id);
+            self.repositories.changed(id);
         }
     }
 }
@@ -103,24 +100,22 @@ impl Versions<'_> {
 impl Job<'_> {
     /// The position in the log up to which contents have had their chance to arrive. `None` for a copy that has not tried yet.
     pub(super) fn arrived_until(&self) -> Result<Option<u64>> {
-        let copies = Copies::of(self.node);
-        if !copies.is_copy(&self.bucket.id)? {
+        if !self.versions.catalog.is_copy(&self.bucket.id)? {
             return Ok(Some(self.ledger.size()));
         }
         let tried = Some(self.repository.copied.load(Ordering::Acquire)).filter(|size| *size > 0);
         // A pass also takes what becomes final while it runs, and then no other follows.
-        Ok(tried.max(copies.copied(&self.bucket.id)?))
+        Ok(tried.max(self.versions.copy_progress.copied(&self.bucket.id)?))
     }
 
     fn wants_to_fetch(&self) -> Result<bool> {
-        Ok(self.repository.settings().mode == VersionsMode::On && Copies::of(self.node).is_copy(&self.bucket.id)?)
+        Ok(self.repository.settings().mode == VersionsMode::On && self.versions.catalog.is_copy(&self.bucket.id)?)
     }
 
     /// Whether this is a copy that cannot ask its home now.
     pub(super) fn is_home_away(&self) -> Result<bool> {
-        let cluster = Cluster::of(self.node);
-        let home = cluster.others().into_iter().find(|node| node.wallet == self.bucket.record.owner);
-        Ok(self.wants_to_fetch()? && home.is_some_and(|home| !cluster.links().heard(home.number).0))
+        let home = self.versions.members.others().into_iter().find(|node| node.wallet == self.bucket.record.owner);
+        Ok(self.wants_to_fetch()? && home.is_some_and(|home| !self.versions.consensus.is_heard(home.number)))
     }
 
     /// Get a replaced content from another machine, if this is a copy. Returns whether it is kept then.
@@ -132,18 +127,17 @@ impl Job<'_> {
             return Ok(false);
         }
         let wanted = Wanted { size: replaced.size, blake3: replaced.blake3 };
-        let copies = Copies::of(self.node);
-        if copies.is_erased(&self.bucket, &replaced.put)? {
+        if self.versions.content_source.is_erased(&self.bucket, &replaced.put)? {
             return Ok(false);
         }
         let attempt = || {
-            let content = copies.fetch_replaced(&self.bucket, &replaced.path, wanted)?;
+            let content = self.versions.content_source.fetch_replaced(&self.bucket, &replaced.path, wanted)?;
             self.repository.packs.store_version(&mut Watched { job: self, content }).map_err(Error::from)
         };
         let mut stored = attempt();
         // A version that is given up is never asked for again, so a home that just stops or starts must not be the cause.
         if stored.as_ref().is_err_and(|error| !matches!(error.kind, Kind::Stopping | Kind::NoSpace)) {
-            copies.expect_answer_of_home(&self.bucket)?;
+            self.versions.content_source.expect_answer_of_home(&self.bucket)?;
             stored = attempt();
         }
         self.advance(1, 0)?;

@@ -1,32 +1,21 @@
 //! The sweep of an erasure. The first one marks and counts all that stays. The next ones only add and release what has changed since.
 
-use super::Holds;
 use super::job::{Job, visiting};
-use super::manifests::{Marked, Marker};
+use super::manifests::Marker;
 use super::tally::{Update, content_put};
-use crate::api::VersionsMode;
-use crate::clock::DAY;
-use crate::error::{Error, Result};
+use crate::repositories::repository::Counted;
 use std::cell::Cell;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 use std::time::Instant;
+use wizefs_api::VersionsMode;
+use wizefs_api::clock::DAY;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::packs::{Purpose, Sweep};
-use wizefs_ledger::{Cause, History, Order, Past, Replaced, TxId};
+use wizefs_ledger::{Cause, LogScope, Order, Past, Replaced, TxId};
 
 /// Only a full sweep removes old manifests and joins small packs, so it comes after this many quick ones.
 const MAX_QUICK_ERASURES: u32 = 500;
-
-/// What the census of the packs has counted: the present contents at `end`, and the replaced ones from `first` on that are not forgotten.
-pub(super) struct Counted {
-    end: u64,
-    first: u64,
-    /// No replaced content after this index lacks a record.
-    last_lacking: Option<u64>,
-    manifests: Marked,
-    taken: Instant,
-    erasures: u32,
-}
 
 impl Job<'_> {
     /// The position before which no replaced content stays.
@@ -39,7 +28,7 @@ impl Job<'_> {
     pub(super) fn erase_unneeded(&self) -> Result<()> {
         *self.repository.counted.lock() = None;
         let (sweep, past) = self.begin_sweep(Purpose::Erasure)?;
-        let is_held = Holds::of(self.node).get(&self.bucket.id)?.is_some();
+        let is_held = self.versions.holds.get(&self.bucket.id)?.is_some();
         let first = self.first_wanted(&past)?;
 
         sweep.reset_census(true);
@@ -76,8 +65,8 @@ impl Job<'_> {
         Ok(())
     }
 
-    /// As [`Job::erase_unneeded`], where nothing has left but these newly forgotten versions and what the mode does not keep.
-    pub(super) fn erase_released(&self, forgotten: &[Replaced]) -> Result<()> {
+    /// As `Job::erase_unneeded`, where nothing has left but these newly forgotten versions and what the mode does not keep.
+    pub fn erase_released(&self, forgotten: &[Replaced]) -> Result<()> {
         let counted = self.repository.counted.lock().take();
         let is_fresh = |it: &Counted| it.erasures < MAX_QUICK_ERASURES && it.taken.elapsed() < DAY;
         if let Some(counted) = counted.filter(is_fresh)
@@ -160,21 +149,26 @@ impl Job<'_> {
         };
 
         visiting(|step| {
-            self.ledger.visit_history(&History::Bucket(self.bucket.id), Order::OldestFirst, Some(from), &mut |logged| {
-                let Some(logged) = logged else { return ControlFlow::Continue(()) };
-                match (logged.index.filter(|index| *index < past.end()), &logged.transaction) {
-                    (Some(index), Some(transaction)) => step(count(index, transaction)),
-                    (Some(_), None) => ControlFlow::Continue(()),
-                    (None, _) => ControlFlow::Break(()),
-                }
-            })
+            self.ledger.visit_history(
+                &LogScope::Bucket(self.bucket.id),
+                Order::OldestFirst,
+                Some(from),
+                &mut |logged| {
+                    let Some(logged) = logged else { return ControlFlow::Continue(()) };
+                    match (logged.index.filter(|index| *index < past.end()), &logged.transaction) {
+                        (Some(index), Some(transaction)) => step(count(index, transaction)),
+                        (Some(_), None) => ControlFlow::Continue(()),
+                        (None, _) => ControlFlow::Break(()),
+                    }
+                },
+            )
         })?;
         Ok(is_ordinary)
     }
 
     /// An erased put may have been foreign.
     fn is_foreign(&self, put: &TxId) -> Result<bool> {
-        let transaction = self.node.logged(put)?.and_then(|logged| logged.transaction);
+        let transaction = self.versions.chain.logged(put)?.and_then(|logged| logged.transaction);
         Ok(transaction.as_ref().and_then(|it| it.file()).is_none_or(|change| change.cause == Cause::Foreign))
     }
 

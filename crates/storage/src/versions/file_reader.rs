@@ -1,12 +1,12 @@
 //! Reads a file of a bucket on another thread, so that a disk which hangs does not stop the backup of the other buckets.
 
-use crate::node::files::stored::StoredFiles;
-use crate::peer::Wanted;
+use crate::buckets::stored::StoredFiles;
 use std::io::{self, Cursor, Read};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::Duration;
 use wizefs_fs::BucketPath;
 use wizefs_fs::error::FsResult;
+use wizefs_peer::Wanted;
 
 /// The pieces that are read ahead.
 const AHEAD: usize = 4;

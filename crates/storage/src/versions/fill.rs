@@ -1,15 +1,17 @@
 //! Stores the repair copies that are missing: those of an older bucket, those from a time without room, and damaged ones.
 
-use super::job::{Effort, Job};
-use super::tally::{Class, Obstacle, Unkept, Update};
-use crate::error::{Kind, Result};
-use crate::node::files::stored::StoredFiles;
-use crate::peer::Wanted;
+use super::job::Job;
+use super::tally::{Class, Unkept, Update};
+use crate::buckets::stored::StoredFiles;
+use crate::repositories::repository::Effort;
+use crate::repositories::tally::Obstacle;
 use std::collections::HashMap;
 use std::io::{self, Read};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Kind, Result};
 use wizefs_fs::Verified;
 use wizefs_fs::packs::SMALL_BYTES;
+use wizefs_peer::Wanted;
 
 /// With less room than this, no content is tried.
 const LEAST_ROOM: u64 = 4096;
@@ -172,9 +174,9 @@ impl Fill<'_> {
     fn store(&mut self, row: Unkept) -> Result<ControlFlow<()>> {
         let job = self.job;
         let wanted = Wanted { size: row.size, blake3: row.blake3 };
-        let path = crate::name::bucket_path(row.path.as_bytes())?;
-        let stored =
-            StoredFiles::of(job.node, &job.bucket).and_then(|files| self.store_from(&files.open(&path, wanted)?, &row));
+        let path = wizefs_api::name::bucket_path(row.path.as_bytes())?;
+        let stored = StoredFiles::of(&job.versions.buckets, &job.bucket)
+            .and_then(|files| self.store_from(&files.open(&path, wanted)?, &row));
         job.advance(1, 0)?;
 
         match stored {

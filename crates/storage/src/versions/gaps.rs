@@ -1,12 +1,12 @@
 //! The positions at which the tree of a bucket lacks a content, and the last snapshot before them.
 
 use super::Versions;
-use super::days::days_before;
 use super::job::is_removal;
-use crate::error::Result;
-use crate::node::exclusions::Exclusions;
-use crate::node::snapshots::{Snapshot, Snapshots};
+use crate::exclusions::Exclusions;
+use crate::repositories::days::days_before;
+use crate::snapshots::{Snapshot, Snapshots};
 use std::ops::{ControlFlow, RangeInclusive};
+use wizefs_api::error::Result;
 use wizefs_ledger::{Past, Replaced, TreePath};
 
 /// One state of each day outlasts the others, so a search for a complete snapshot ends after these days.
@@ -51,18 +51,20 @@ impl Gaps {
     }
 }
 
-impl Versions<'_> {
+impl Versions {
     /// If a file below `top` has lost its version at a position before its days were over: the last snapshot that is complete for that
     /// folder. The files of a database fit together only there.
     pub(crate) fn complete_snapshot(&self, past: &Past, end: u64, top: &TreePath) -> Result<Option<Snapshot>> {
-        let (ledger, id) = (&self.node.ledger, past.bucket());
+        let (ledger, id) = (&self.ledger, past.bucket());
         // Reading a content reports packs that cannot be opened.
-        let Ok(retention) = self.repository(&id).map(|repository| repository.retention()) else { return Ok(None) };
+        let Ok(retention) = self.repositories.repository(&id).map(|repository| repository.retention()) else {
+            return Ok(None);
+        };
         if !(retention.thinned_until..retention.dropped_early_until).contains(&end) {
             return Ok(None);
         }
 
-        let snapshots = Snapshots::of(self.node, &id);
+        let snapshots = Snapshots::of(&self.ledger, &id);
         let Some(time_us) = snapshots.before(end)?.map(|snapshot| snapshot.time_us) else { return Ok(None) };
         let since_us = days_before(time_us, SEARCHED_DAYS);
         let from = past.end_at_time(ledger, since_us)?.unwrap_or(0).min(end);
@@ -80,12 +82,12 @@ impl Versions<'_> {
         scanned?;
 
         let mut lives: Vec<RangeInclusive<u64>> = Vec::new();
-        let exclusions = Exclusions::of(self.node, &id)?;
+        let exclusions = Exclusions::of(&self.buckets, &id)?;
         for row in near.into_iter().filter(|row| !exclusions.covered_then_or_now(end, row.path.as_bytes(), false)) {
-            let start = self.node.logged(&row.put)?.and_then(|put| put.index).map_or(0, |put| put + 1);
-            let is_lacking = start <= end && !self.is_kept(&id, row.size, &row.blake3)?;
+            let start = self.chain.logged(&row.put)?.and_then(|put| put.index).map_or(0, |put| put + 1);
+            let is_lacking = start <= end && !self.repositories.is_kept(&id, row.size, &row.blake3)?;
             // A download that was deleted must not take all other files back in time.
-            if is_lacking && !is_removal(ledger, row.index)? && !self.is_forgotten(&id, &row.put)? {
+            if is_lacking && !is_removal(ledger, row.index)? && !self.repositories.is_forgotten(&id, &row.put)? {
                 lives.push(start..=row.index);
             }
         }

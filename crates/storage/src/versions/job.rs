@@ -1,35 +1,22 @@
 //! Work on the versions of one bucket. One job runs at a time for each bucket, and its passes and readers do not wait for it.
 
 use super::Versions;
-use super::repository::Repository;
-use super::settings::Source;
-use crate::api::lines::Watch;
-use crate::api::{self, VersionsMode};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::exclusions::Exclusions;
+use crate::exclusions::Exclusions;
+use crate::repositories::repository::{Effort, Repository};
+use crate::repositories::settings::Source;
 use parking_lot::MutexGuard;
 use std::cell::{Cell, OnceCell};
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::Ordering;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::lines::Watch;
+use wizefs_api::name::BucketName;
+use wizefs_api::{self as api, VersionsMode};
 use wizefs_fs::sealed::KEY_FILE;
 use wizefs_ledger::{Bucket, BucketKind, Entry, FileOp, Ledger, LedgerError, Past, Replaced, TreePath};
 
 /// The number of rows that are read or written at once.
 pub(super) const PAGE: usize = 1024;
-
-/// How much a job does beside what new changes need.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Effort {
-    /// Somebody waits who has asked for something else. The contents that a bucket had at its beginning can wait.
-    Changes,
-    /// The keeper after a block. Files that could not be read are not tried again, and the mode `present` erases nothing yet.
-    Background,
-    /// The keeper from time to time. Files that could not be read are not tried again.
-    Periodic,
-    All,
-}
 
 /// A content in the tree.
 #[derive(Clone, Copy)]
@@ -40,20 +27,19 @@ pub(super) struct Present<'a> {
     pub(super) blake3: [u8; 32],
 }
 
-pub(super) struct Job<'a> {
-    pub(super) versions: Versions<'a>,
-    pub(super) node: &'a Node,
-    pub(super) ledger: &'a Ledger,
-    pub(super) repository: &'a Repository,
-    pub(super) bucket: Bucket,
-    pub(super) name: BucketName,
-    pub(super) exclusions: Exclusions,
-    pub(super) watch: Watch<'a>,
+pub struct Job<'a> {
+    pub versions: &'a Versions,
+    pub ledger: &'a Ledger,
+    pub repository: &'a Repository,
+    pub bucket: Bucket,
+    pub name: BucketName,
+    pub exclusions: Exclusions,
+    pub watch: Watch<'a>,
     progress: Cell<(u64, u64)>,
     /// Whether `watch` has stopped the job.
     stopped: OnceCell<()>,
     /// Whether the end of the node stops it too.
-    pub(super) ends_with_node: bool,
+    pub ends_with_node: bool,
     _turn: Option<MutexGuard<'a, ()>>,
 }
 
@@ -81,13 +67,13 @@ pub(super) fn stopped() -> Error {
 }
 
 impl<'a> Job<'a> {
-    pub(super) fn begin(versions: Versions<'a>, repository: &'a Repository, watch: Watch<'a>) -> Result<Job<'a>> {
+    pub fn begin(versions: &'a Versions, repository: &'a Repository, watch: Watch<'a>) -> Result<Job<'a>> {
         Job::with_turn(versions, repository, watch, Some(repository.turn()))
     }
 
     /// As [`Job::begin`]. `None` if a long job runs.
     pub(super) fn begin_if_free(
-        versions: Versions<'a>,
+        versions: &'a Versions,
         repository: &'a Repository,
         watch: Watch<'a>,
     ) -> Result<Option<Job<'a>>> {
@@ -96,7 +82,7 @@ impl<'a> Job<'a> {
 
     /// A job for an offsite store. It has no turn, so it must change nothing that the others count. Only `watch` stops it.
     pub(super) fn beside_others(
-        versions: Versions<'a>,
+        versions: &'a Versions,
         repository: &'a Repository,
         watch: Watch<'a>,
     ) -> Result<Job<'a>> {
@@ -104,21 +90,19 @@ impl<'a> Job<'a> {
     }
 
     fn with_turn(
-        versions: Versions<'a>,
+        versions: &'a Versions,
         repository: &'a Repository,
         watch: Watch<'a>,
         turn: Option<MutexGuard<'a, ()>>,
     ) -> Result<Job<'a>> {
-        let node = versions.node;
-        let bucket = node.ledger.bucket(&repository.id)?;
+        let bucket = versions.ledger.bucket(&repository.id)?;
         let bucket = bucket.ok_or_else(|| Error::new(Kind::BucketUnknown, "the ledger does not know this bucket"))?;
         let name = BucketName::new(bucket.record.name.as_str())?;
         let (progress, stopped) = Default::default();
         Ok(Job {
             versions,
-            node,
-            ledger: &node.ledger,
-            exclusions: Exclusions::of(node, &repository.id)?,
+            ledger: &versions.ledger,
+            exclusions: Exclusions::of(&versions.buckets, &repository.id)?,
             repository,
             bucket,
             name,
@@ -131,7 +115,7 @@ impl<'a> Job<'a> {
     }
 
     /// Do what is due: erase, count, make room, and store what is missing.
-    pub(super) fn tend(&self, effort: Effort) -> Result<()> {
+    pub fn tend(&self, effort: Effort) -> Result<()> {
         let result = self.tend_in_order(effort);
         self.repository.apply_limits();
         if !self.is_stopped() {
@@ -184,7 +168,9 @@ impl<'a> Job<'a> {
     pub(super) fn advance(&self, files: u64, bytes: u64) -> Result<()> {
         let (files, bytes) = (self.progress.get().0 + files, self.progress.get().1 + bytes);
         self.progress.set((files, bytes));
-        if (self.watch)(api::Progress { files, bytes }).is_break() || self.ends_with_node && self.node.is_stopping() {
+        if (self.watch)(api::Progress { files, bytes }).is_break()
+            || self.ends_with_node && self.versions.runner.is_stopping()
+        {
             self.stopped.get_or_init(|| ());
         }
         if self.is_stopped() { Err(stopped()) } else { Ok(()) }
@@ -195,7 +181,7 @@ impl<'a> Job<'a> {
     }
 
     /// The history of the bucket up to the last block.
-    pub(super) fn past(&self) -> Result<Past> {
+    pub fn past(&self) -> Result<Past> {
         let go_on =
             &mut |_| if self.advance(0, 0).is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) };
         self.ledger.past(&self.bucket.id, go_on)?.ok_or_else(stopped)
@@ -208,13 +194,14 @@ impl<'a> Job<'a> {
 
     /// Whether they or a store have it.
     pub(super) fn is_kept(&self, size: u64, blake3: &[u8; 32]) -> Result<bool> {
-        Ok(self.is_here(size, blake3)? || self.versions.is_backed_up(&self.bucket.id, (size, *blake3))?)
+        Ok(self.is_here(size, blake3)? || self.versions.repositories.is_backed_up(&self.bucket.id, (size, *blake3))?)
     }
 
     /// A replaced key file is not kept, because the old passphrase would still open it. But under stake a copy keeps it, or its home
     /// could make all versions unreadable.
     pub(super) fn is_key_file(&self, path: &TreePath) -> bool {
-        let is_home_trusted = || !self.ledger.has_strangers() || self.bucket.record.owner == *self.node.wallet.public();
+        let is_home_trusted =
+            || !self.ledger.has_strangers() || self.bucket.record.owner == *self.versions.ledger.own().public();
         self.bucket.record.kind == BucketKind::Sealed && path.as_bytes() == KEY_FILE.as_bytes() && is_home_trusted()
     }
 

@@ -1,37 +1,19 @@
-//! The manifests of snapshots in the packs: reads their parts, and keeps them through a sweep.
+//! Keeps the manifests of snapshots through a sweep.
 
 use super::job::Job;
 use super::tally::content_put;
-use super::{Versions, rows};
-use crate::error::{Error, Result};
-use crate::node::snapshots::{Record, Snapshot, Snapshots};
-use crate::offsite::notes;
-use rustix::io::Errno;
+use crate::repositories::manifests::{Marked, if_kept, is_not_kept};
+use crate::snapshots::{Record, Snapshot, Snapshots};
+use crate::version_rows::{self, Added};
 use std::collections::HashSet;
 use std::ops::Range;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::FsError;
 use wizefs_fs::error::FsResult;
-use wizefs_fs::manifest::{Manifest, Part, Written};
-use wizefs_fs::packs::{Packs, STORE_AWAY, STORE_DAMAGED, STORE_REFUSES, Sweep};
-use wizefs_ledger::{BucketId, Replaced, TreePath, TxId};
-
-/// A manifest with more new parts gets no row.
-const MAX_ADDED: usize = 4096;
-
-/// The manifest before, and the parts that were added to it.
-type Added = (Part, Vec<(Part, Option<u64>)>);
-
-/// The row that saves a sweep from reading a manifest, which may be in the offsite store only.
-pub(in crate::node) fn row_of(bucket: &BucketId, written: &Written) -> Option<wizefs_ledger::Row> {
-    let added: Added = (written.base.filter(|_| written.added.len() <= MAX_ADDED)?, written.added.clone());
-    // The row is only a shortcut.
-    rows::set(rows::key(bucket, rows::MANIFEST, &written.head.blake3), &added).ok()
-}
-
-/// Whether a part is not kept, or is damaged.
-pub(super) fn is_not_kept(error: &FsError) -> bool {
-    matches!(error, FsError::Damaged(_)) || matches!(error.errno(), Errno::NODATA | STORE_DAMAGED)
-}
+use wizefs_fs::manifest::{Manifest, Part};
+use wizefs_fs::packs::{Packs, STORE_AWAY, STORE_REFUSES, Sweep};
+use wizefs_ledger::{Replaced, TreePath, TxId};
+use wizefs_stores::notes;
 
 /// The same, or only a store has it that does not answer.
 fn is_out_of_reach(error: &FsError) -> bool {
@@ -43,34 +25,6 @@ fn inode_in(key: &[u8]) -> Option<u64> {
     key.last_chunk().copied().map(u64::from_be_bytes)
 }
 
-/// `None` for a part that is not kept.
-pub(in crate::node) fn if_kept<T>(read: FsResult<T>) -> Result<Option<T>> {
-    match read {
-        Ok(value) => Ok(Some(value)),
-        Err(error) if is_not_kept(&error) => Ok(None),
-        Err(error) => Err(Error::from(error)),
-    }
-}
-
-impl Versions<'_> {
-    /// The verified bytes of a part. `ENODATA` if it is not kept.
-    pub(crate) fn read_part(&self, id: &BucketId, part: Part) -> FsResult<Vec<u8>> {
-        let opened = self.open_anywhere(id, part.size, &part.blake3);
-        let mut pieces = opened.map_err(|error| FsError::os(error.message, Errno::NODATA))??.all();
-
-        let mut bytes = Vec::new();
-        while let Some(piece) = pieces.next_piece()? {
-            bytes.extend_from_slice(&piece);
-        }
-        Ok(bytes)
-    }
-
-    /// Keep a content that another machine has sent.
-    pub(in crate::node) fn store(&self, id: &BucketId, content: &mut dyn std::io::Read) -> Result<()> {
-        Ok(self.repository(id)?.packs.store_version(content)?)
-    }
-}
-
 /// Marks manifests for one sweep.
 pub(super) struct Marker<'a> {
     job: &'a Job<'a>,
@@ -79,14 +33,6 @@ pub(super) struct Marker<'a> {
     /// The files whose earlier extended attributes are erased.
     erased: HashSet<u64>,
     marked: Marked,
-}
-
-/// The parts that have a mark.
-#[derive(Default)]
-pub(super) struct Marked {
-    parts: HashSet<Part>,
-    /// The files that have extended attributes in them.
-    inodes: HashSet<u64>,
 }
 
 impl<'a> Marker<'a> {
@@ -156,7 +102,10 @@ impl<'a> Marker<'a> {
             next = snapshot.index + 1;
             let Some(head) = snapshot.record.head().filter(|head| !self.marked.parts.contains(head)) else { continue };
 
-            match rows::get::<Added>(self.job.ledger, &rows::key(&self.job.bucket.id, rows::MANIFEST, &head.blake3))? {
+            match version_rows::get::<Added>(
+                self.job.ledger,
+                &version_rows::key(&self.job.bucket.id, version_rows::MANIFEST, &head.blake3),
+            )? {
                 Some((base, added)) if self.marked.parts.contains(&base) => {
                     for (part, inode) in added {
                         self.mark(part, inode)?;
@@ -184,7 +133,7 @@ impl<'a> Marker<'a> {
 
     fn walk(&mut self, head: Part, is_present: bool) -> Result<()> {
         let job = self.job;
-        let load = |part| Versions::of(job.node).read_part(&job.bucket.id, part);
+        let load = |part| job.versions.repositories.read_part(&job.bucket.id, part);
         let walked = Manifest::walk(head, &load, &mut |part, inode| {
             self.marked.inodes.extend(inode);
             let is_new = self.mark(part, inode.filter(|_| !is_present))?;
@@ -201,16 +150,16 @@ impl<'a> Marker<'a> {
 
 impl Job<'_> {
     pub(super) fn snapshots(&self) -> Snapshots<'_> {
-        Snapshots::of(self.node, &self.bucket.id)
+        Snapshots::of(&self.versions.ledger, &self.bucket.id)
     }
 
     fn erased_key(&self, inode: u64) -> Vec<u8> {
-        rows::key(&self.bucket.id, rows::ERASED_XATTRS, &inode.to_be_bytes())
+        version_rows::key(&self.bucket.id, version_rows::ERASED_XATTRS, &inode.to_be_bytes())
     }
 
     /// The files whose earlier extended attributes are being erased.
     pub(super) fn erased_inodes(&self) -> Result<HashSet<u64>> {
-        let rows = notes::scan(self.ledger, &rows::key(&self.bucket.id, rows::ERASED_XATTRS, &[]));
+        let rows = notes::scan(self.ledger, &version_rows::key(&self.bucket.id, version_rows::ERASED_XATTRS, &[]));
         Ok(rows?.iter().filter_map(|(key, _)| inode_in(key)).collect())
     }
 
@@ -221,7 +170,7 @@ impl Job<'_> {
 
     /// The kept parts of a manifest that `is_wanted` chooses, each after those below it. Below any other part, none is wanted.
     pub(super) fn parts_to_copy(&self, head: Part, is_wanted: &dyn Fn(Part) -> FsResult<bool>) -> Result<Vec<Part>> {
-        let load = |part| self.versions.read_part(&self.bucket.id, part);
+        let load = |part| self.versions.repositories.read_part(&self.bucket.id, part);
         let mut parts: Vec<Part> = Vec::new();
         let walked = Manifest::walk(head, &load, &mut |part, _| {
             let is_copied = is_wanted(part)? && !load(part).is_err_and(|error| is_out_of_reach(&error));
@@ -247,9 +196,9 @@ impl Job<'_> {
         Ok(self.inodes_of(row)?.iter().any(|inode| marked.inodes.contains(inode)))
     }
 
-    /// As [`Job::xattrs_erasure`], for the first snapshot after a put.
-    pub(super) fn xattrs_erasure_of_put(&self, txid: &TxId) -> Result<Option<wizefs_ledger::Row>> {
-        let Some(logged) = self.node.logged(txid)? else { return Ok(None) };
+    /// As `Job::xattrs_erasure`, for the first snapshot after a put.
+    pub fn xattrs_erasure_of_put(&self, txid: &TxId) -> Result<Option<wizefs_ledger::Row>> {
+        let Some(logged) = self.versions.chain.logged(txid)? else { return Ok(None) };
         match (logged.index, logged.transaction.as_ref().and_then(content_put)) {
             (Some(index), Some((_, path))) => self.xattrs_erasure(self.snapshots().from(index)?, path),
             _ => Ok(None),
@@ -263,7 +212,7 @@ impl Job<'_> {
         path: &TreePath,
     ) -> Result<Option<wizefs_ledger::Row>> {
         let Some(head) = snapshot.and_then(|snapshot| snapshot.record.head()) else { return Ok(None) };
-        let load = |part| Versions::of(self.node).read_part(&self.bucket.id, part);
+        let load = |part| self.versions.repositories.read_part(&self.bucket.id, part);
 
         let found = match Manifest::open(head, &load).and_then(|manifest| manifest.find(path.as_bytes(), &load)) {
             // A store that has this manifest looks into it when it follows the erasure.

@@ -1,16 +1,16 @@
 //! Keeps the outboxes of a store small: whoever fills them pauses for an upload.
 
-use crate::error::{Error, Result};
-use crate::offsite::Stop;
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::error::FsResult;
 use wizefs_fs::packs::{Pace, Packs};
+use wizefs_stores::Stop;
 
 /// An upload begins at this many bytes, which are three packs.
 const BATCH_BYTES: u64 = 48 << 20;
 
 /// The side of a round that makes requests.
-pub(crate) trait Uploader {
+pub trait Uploader {
     /// Fail if the round must end.
     fn expect_running(&self) -> Result<()>;
 
@@ -21,7 +21,7 @@ pub(crate) trait Uploader {
     fn upload(&mut self) -> Result<()>;
 }
 
-pub(crate) struct Outflow<'a> {
+pub struct Outflow<'a> {
     uploader: &'a mut dyn Uploader,
     pub(super) stop: Stop,
     is_connected: bool,
@@ -34,12 +34,12 @@ pub(crate) struct Outflow<'a> {
 }
 
 impl<'a> Outflow<'a> {
-    pub(crate) fn new(uploader: &'a mut dyn Uploader, stop: &Stop) -> Outflow<'a> {
+    pub fn new(uploader: &'a mut dyn Uploader, stop: &Stop) -> Outflow<'a> {
         Outflow { uploader, stop: Stop::clone(stop), is_connected: false, added: 0, batch: None, failure: None }
     }
 
     /// Fail if the store has, or the round must end.
-    pub(crate) fn expect_flowing(&self) -> Result<()> {
+    pub fn expect_flowing(&self) -> Result<()> {
         self.failure.clone().map_or_else(|| self.uploader.expect_running(), Err)
     }
 

@@ -1,14 +1,15 @@
 //! The repair copies in a sweep: the kept contents that a present file has too. Dropping one loses nothing while that file is intact.
 
-use super::budget::Copies;
 use super::job::{Job, Present};
-use super::tally::{Class, Obstacle, Unkept, Update};
-use crate::error::{Error, Result};
-use crate::node::files::stored::StoredFiles;
-use crate::peer::Wanted;
+use super::tally::{Class, Unkept, Update};
+use crate::buckets::stored::StoredFiles;
+use crate::repositories::budget::Copies;
+use crate::repositories::tally::Obstacle;
 use std::collections::HashSet;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::packs::{SMALL_BYTES, Sweep};
 use wizefs_ledger::{Entry, Past, TreePath, TxId};
+use wizefs_peer::Wanted;
 
 struct RepairCopy {
     path: TreePath,
@@ -83,7 +84,7 @@ impl<'a> RepairCopies<'a> {
         }
 
         // If the files cannot be reached, all copies stay.
-        let files = StoredFiles::of(self.job.node, &self.job.bucket).ok();
+        let files = StoredFiles::of(&self.job.versions.buckets, &self.job.bucket).ok();
         for copy in &going {
             self.job.advance(1, copy.size)?;
             self.mark_unless(copy, files.as_ref().is_some_and(|files| is_intact(files, copy)))?;
@@ -95,7 +96,7 @@ impl<'a> RepairCopies<'a> {
         let mut given_up = GivenUp::default();
         for copy in going {
             let entry = self.job.ledger.entry(&self.job.bucket.id, &copy.path)?;
-            let path = crate::name::bucket_path(copy.path.as_bytes())?;
+            let path = wizefs_api::name::bucket_path(copy.path.as_bytes())?;
             let is_at_rest = files.as_ref().is_some_and(|files| !files.is_changing(&path));
             let is_there = entry.as_ref().and_then(Entry::hashed) == Some((copy.size, copy.blake3));
             self.mark_unless(copy, is_at_rest && is_there)?;
@@ -123,6 +124,6 @@ impl<'a> RepairCopies<'a> {
 
 /// Whether the bucket's file has every byte of the content. A read error means no, so that the copy stays.
 fn is_intact(files: &StoredFiles, copy: &RepairCopy) -> bool {
-    let Ok(path) = crate::name::bucket_path(copy.path.as_bytes()) else { return false };
+    let Ok(path) = wizefs_api::name::bucket_path(copy.path.as_bytes()) else { return false };
     files.open(&path, Wanted { size: copy.size, blake3: copy.blake3 }).and_then(|content| content.check()).is_ok()
 }

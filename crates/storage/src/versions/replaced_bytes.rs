@@ -3,19 +3,11 @@
 //! To know that, all present files must be read from the index. So this is done after a sweep, and once a day. In between, each
 //! replaced content adds the bytes that its successor lacks.
 
-use super::job::{Effort, Job, PAGE};
-use crate::error::{Error, Result};
-use borsh::{BorshDeserialize, BorshSerialize};
+use super::job::{Job, PAGE};
+use crate::repositories::repository::Effort;
+use crate::repositories::retention::ReplacedBytes;
+use wizefs_api::error::{Error, Result};
 use wizefs_ledger::Entry;
-
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct ReplacedBytes {
-    pub(super) bytes: u64,
-    /// The position up to which the log is counted.
-    until: u64,
-    /// Whether it is an estimate that the keeper should replace.
-    pub(super) is_stale: bool,
-}
 
 impl Job<'_> {
     /// Do for the estimate what this effort allows.

@@ -1,17 +1,17 @@
 //! Says what a bucket keeps, and what it does not.
 
-use super::job::{Effort, Job};
-use super::repository::Repository;
-use super::settings::Source;
-use super::tally::{Obstacle, Tally};
-use super::{Holds, Versions, unwatched};
-use crate::api::{self, VersionsMode};
-use crate::error::{Result, listed};
-use crate::name::BucketName;
-use crate::node::copies::Copies;
-use crate::node::{PastMounts, Role};
-use crate::terminal::{count, size};
-use crate::warning::{self, Warning};
+use super::Versions;
+use super::job::Job;
+use crate::repositories::repository::{Effort, Repository};
+use crate::repositories::settings::Source;
+use crate::repositories::tally::{Obstacle, Tally};
+use crate::repositories::unwatched;
+use crate::run_mode::RunMode;
+use wizefs_api::error::{Result, listed};
+use wizefs_api::name::BucketName;
+use wizefs_api::quantity::{count, size};
+use wizefs_api::warning::{self, Warning};
+use wizefs_api::{self as api, VersionsMode};
 use wizefs_fs::BucketPath;
 use wizefs_ledger::BucketId;
 
@@ -36,25 +36,6 @@ fn unkept(repository: &Repository, tally: &Tally) -> Option<String> {
 }
 
 impl Repository {
-    /// Whether it is a problem that some present files have no repair copy. It is none if their contents are kept when they go.
-    pub(super) fn lacks_needed_copies(&self, tally: &Tally) -> bool {
-        let mode = self.settings().mode;
-        if tally.unkept == 0 || mode == VersionsMode::Off {
-            return false;
-        }
-        if tally.obstacle == Obstacle::Unreadable {
-            return true;
-        }
-        // A store reads the files themselves, and reports what it lacks.
-        if self.has_store() || mode == VersionsMode::Present {
-            return !self.has_store();
-        }
-
-        let budget = self.budget();
-        let present_bytes = tally.unkept_bytes + budget.bytes.saturating_sub(self.usage().versions);
-        budget.is_capped && present_bytes > budget.space
-    }
-
     /// Repair copies get only a part of the free room, so the disk may be the reason although it is not full.
     fn obstacle(&self, tally: &Tally) -> Obstacle {
         let would_fit = self.packs.bytes().saturating_add(tally.unkept_bytes) <= self.space() / 10 * 8;
@@ -101,7 +82,7 @@ impl Job<'_> {
         Ok(paths)
     }
 
-    pub(super) fn reply(&self) -> Result<api::VersionsReply> {
+    pub fn reply(&self) -> Result<api::VersionsReply> {
         let replaced_bytes = self.replaced_bytes_to_show()?;
         let state = self.versions.state_of(self.repository)?;
         let since = state.complete_since.map(|height| self.ledger.block(height)).transpose()?;
@@ -114,9 +95,11 @@ impl Job<'_> {
             block => block.map(|block| block.header.time_us),
         };
 
-        let others = self.versions.deleted(&self.name)?.into_iter().filter(|id| *id != self.bucket.id);
-        let deleted_bytes =
-            others.filter_map(|id| self.versions.repository(&id).ok()).map(|other| other.packs.bytes()).sum();
+        let others = self.versions.repositories.deleted(&self.name)?.into_iter().filter(|id| *id != self.bucket.id);
+        let deleted_bytes = others
+            .filter_map(|id| self.versions.repositories.repository(&id).ok())
+            .map(|other| other.packs.bytes())
+            .sum();
         Ok(api::VersionsReply {
             v: api::V,
             bucket: self.name.clone(),
@@ -131,32 +114,32 @@ impl Job<'_> {
     }
 }
 
-impl Versions<'_> {
+impl Versions {
     /// The number of present contents that neither the local packs nor a store have.
     fn count_unkept(&self, repository: &Repository, tally: &Tally) -> Result<u64> {
-        let all = self.replicas(&repository.id)?.into_iter().map(|replica| replica.sent());
+        let all = self.repositories.replicas(&repository.id)?.into_iter().map(|replica| replica.sent());
         let current = all.filter(|sent| sent.is_surveyed && sent.until >= tally.followed);
         Ok(current.map(|sent| sent.lacking).fold(tally.unkept, u64::min))
     }
 
-    pub(super) fn state_of(&self, repository: &Repository) -> Result<api::VersionsState> {
+    pub fn state_of(&self, repository: &Repository) -> Result<api::VersionsState> {
         let (settings, tally) = (repository.settings(), repository.tally());
         let has_losses = repository.packs.has_losses()?;
         let is_on = settings.mode != VersionsMode::Off;
         if has_losses && is_on {
-            self.changed(&repository.id);
+            self.repositories.changed(&repository.id);
         }
         let is_outdated = tally.needs_survey || has_losses || self.is_recount_due(&repository.id)?;
         let is_unsure = is_outdated || repository.lacks_needed_copies(&tally);
         let is_complete = settings.mode == VersionsMode::On && !is_unsure;
         let since = match tally.gap {
             _ if !is_complete || repository.failure.lock().is_some() || self.is_behind(repository, &tally)? => None,
-            Some(index) => self.node.ledger.transaction_at(index)?,
-            None => self.node.logged(&repository.id)?,
+            Some(index) => self.ledger.transaction_at(index)?,
+            None => self.chain.logged(&repository.id)?,
         };
         let missed = if tally.missed_us >= settings.protected_since_us() { tally.missed } else { 0 };
         let replaced = repository.bytes_to_free();
-        let only_offsite = self.bytes_offsite(&repository.id)?;
+        let only_offsite = self.repositories.bytes_offsite(&repository.id)?;
         Ok(api::VersionsState {
             mode: settings.mode,
             days: settings.days,
@@ -167,11 +150,12 @@ impl Versions<'_> {
             only_offsite,
             complete_since: since.and_then(|logged| logged.block),
             not_kept: if is_on { self.count_unkept(repository, &tally)? } else { 0 },
-            hold: Holds::of(self.node).get(&repository.id)?,
+            hold: self.holds.get(&repository.id)?,
             is_undecided: settings.source == Source::Nobody,
             problem: problem(repository, &tally, missed),
             dropped: repository.last_drop()?,
-            mounts: PastMounts::of(self.node).list(&repository.id),
+            // `Retention` adds them for clients.
+            mounts: Vec::new(),
         })
     }
 
@@ -179,16 +163,16 @@ impl Versions<'_> {
     ///
     /// # Errors
     /// The packs or the ledger cannot be read.
-    pub(crate) fn state(&self, name: &BucketName) -> Result<api::VersionsState> {
-        let repository = self.repository(&self.named(name)?)?;
-        if self.node.role == Role::Command && repository.settings().mode != VersionsMode::Off {
-            let counted = Job::begin(*self, &repository, &unwatched)
+    pub fn state(&self, name: &BucketName) -> Result<api::VersionsState> {
+        let repository = self.repositories.repository(&self.repositories.named(name)?)?;
+        if self.run_mode == RunMode::Command && repository.settings().mode != VersionsMode::Off {
+            let counted = Job::begin(self, &repository, &unwatched)
                 .and_then(|job| job.count().and_then(|()| job.recount_if_asked()));
             *repository.failure.lock() = counted.err().map(|error| error.message);
         }
         if repository.packs.bytes() > 0
             && repository.is_disk_nearly_full()
-            && let Ok(Some(job)) = Job::begin_if_free(*self, &repository, &unwatched)
+            && let Ok(Some(job)) = Job::begin_if_free(self, &repository, &unwatched)
         {
             // The last estimate will do.
             drop(job.replaced_bytes());
@@ -197,24 +181,24 @@ impl Versions<'_> {
     }
 
     /// Whether present contents only wait for the keeper, or for the files of a copy that lags behind its home.
-    pub(in crate::node) fn is_storing(&self, name: &BucketName) -> Result<bool> {
-        let id = self.named(name)?;
-        let repository = self.repository(&id)?;
+    pub fn is_storing(&self, name: &BucketName) -> Result<bool> {
+        let id = self.repositories.named(name)?;
+        let repository = self.repositories.repository(&id)?;
         let tally = repository.tally();
-        let may_arrive = tally.obstacle == Obstacle::Unreadable && Copies::of(self.node).is_copy(&id)?;
+        let may_arrive = tally.obstacle == Obstacle::Unreadable && self.catalog.is_copy(&id)?;
 
         Ok(repository.lacks_needed_copies(&tally) && (tally.obstacle == Obstacle::None || may_arrive))
     }
 
     /// Whether it is a problem that present files have no repair copy.
-    pub(in crate::node) fn lacks_needed_copies(&self, name: &BucketName) -> Result<bool> {
-        let repository = self.repository(&self.named(name)?)?;
+    pub fn lacks_needed_copies(&self, name: &BucketName) -> Result<bool> {
+        let repository = self.repositories.repository(&self.repositories.named(name)?)?;
         Ok(repository.lacks_needed_copies(&repository.tally()))
     }
 
     /// What to do about the present contents that are not kept.
-    pub(in crate::node) fn remedy(&self, name: &BucketName) -> Result<String> {
-        let repository = self.repository(&self.named(name)?)?;
+    pub fn remedy(&self, name: &BucketName) -> Result<String> {
+        let repository = self.repositories.repository(&self.repositories.named(name)?)?;
         Ok(match repository.obstacle(&repository.tally()) {
             Obstacle::None => format!("wizefs sync {name}"),
             Obstacle::Unreadable => format!("wizefs verify {name} names those files"),
@@ -229,9 +213,9 @@ impl Versions<'_> {
     ///
     /// # Errors
     /// The same errors.
-    pub(crate) fn show(&self, name: &BucketName) -> Result<api::VersionsReply> {
-        let repository = self.repository(&self.named(name)?)?;
-        let job = Job::begin(*self, &repository, &unwatched)?;
+    pub fn show(&self, name: &BucketName) -> Result<api::VersionsReply> {
+        let repository = self.repositories.repository(&self.repositories.named(name)?)?;
+        let job = Job::begin(self, &repository, &unwatched)?;
         // A failure is part of the reply.
         drop(job.tend(Effort::Changes));
         job.reply()
@@ -240,16 +224,17 @@ impl Versions<'_> {
     /// Keep what has become final in one bucket or in all, and name the buckets where that is not possible.
     ///
     /// # Errors
-    /// [`crate::error::Kind::BucketUnknown`].
-    pub(crate) fn sync(&self, name: Option<&BucketName>) -> Result<Vec<api::NotKept>> {
-        let buckets = name.map_or_else(|| Ok(self.all()), |name| self.named(name).map(|id| [id].into()))?;
+    /// [`wizefs_api::error::Kind::BucketUnknown`].
+    pub fn sync(&self, name: Option<&BucketName>) -> Result<Vec<api::NotKept>> {
+        let buckets = name
+            .map_or_else(|| Ok(self.repositories.all()), |name| self.repositories.named(name).map(|id| [id].into()))?;
         let mut found = Vec::new();
         for id in buckets {
             match self.sync_bucket(&id) {
                 Ok(not_kept) => found.extend(not_kept),
                 Err(error) => {
                     // A folder of which the ledger knows nothing belongs to no bucket.
-                    let Some(known) = self.node.ledger.bucket(&id)? else { continue };
+                    let Some(known) = self.ledger.bucket(&id)? else { continue };
                     let bucket = BucketName::new(known.record.name.as_str())?;
                     found.push(api::NotKept {
                         bucket,
@@ -263,12 +248,12 @@ impl Versions<'_> {
     }
 
     fn sync_bucket(&self, id: &BucketId) -> Result<Option<api::NotKept>> {
-        let repository = self.repository(id)?;
-        let job = Job::begin(*self, &repository, &unwatched)?;
+        let repository = self.repositories.repository(id)?;
+        let job = Job::begin(self, &repository, &unwatched)?;
         // A failure is part of the problem.
-        drop(job.tend(if self.node.role == Role::Command { Effort::All } else { Effort::Changes }));
+        drop(job.tend(if self.run_mode == RunMode::Command { Effort::All } else { Effort::Changes }));
         let tally = repository.tally();
-        let is_loss_open = tally.lost.count > 0 && self.node.has_lost_bytes(&job.name);
+        let is_loss_open = tally.lost.count > 0 && self.buckets.has_lost_bytes(&job.name);
         let lost = is_loss_open.then(|| {
             format!(
                 "it has lost {}, which wizefs problems names",
@@ -290,11 +275,13 @@ impl Versions<'_> {
     }
 
     /// A sentence for whoever has just stored a file, if its content should be kept and is not.
-    pub(crate) fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<Warning> {
-        let bucket = self.node.bucket(name).ok().filter(|bucket| self.mode(&bucket.id) != VersionsMode::Off)?;
-        let entry = self.node.ledger.entry(&bucket.id, &bucket.tree_path(path).ok()?).ok()??;
+    pub fn warning(&self, name: &BucketName, path: &BucketPath) -> Option<Warning> {
+        let bucket =
+            self.buckets.bucket(name).ok().filter(|bucket| self.repositories.mode(&bucket.id) != VersionsMode::Off)?;
+        let entry = self.ledger.entry(&bucket.id, &bucket.tree_path(path).ok()?).ok()??;
         let (size, blake3) = entry.leaf()?.content.file()?;
-        let is_kept = || blake3.is_none_or(|blake3| self.is_kept(&bucket.id, size, &blake3).unwrap_or(false));
+        let is_kept =
+            || blake3.is_none_or(|blake3| self.repositories.is_kept(&bucket.id, size, &blake3).unwrap_or(false));
         let is_kept = is_kept() || self.tend(&bucket.id, Effort::Changes).is_ok() && is_kept();
         // After an error, it is better to warn.
         (!is_kept && self.lacks_needed_copies(name).unwrap_or(true))

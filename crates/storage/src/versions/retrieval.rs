@@ -2,13 +2,13 @@
 //! their days, which are missing after a rescue, or after damage.
 
 use super::job::Job;
-use super::replica::{Content, Replica};
-use super::spooling::fetching_ahead;
-use crate::error::{Error, Result};
-use crate::node::buckets::kept::KeptFolder;
+use crate::catalog::kept::KeptFolder;
+use crate::repositories::replica::{Content, Replica};
+use crate::repositories::spooling::fetching_ahead;
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::manifest::Part;
 use wizefs_ledger::Replaced;
 
@@ -22,7 +22,8 @@ impl Job<'_> {
         if !self.is_missed(replica, content)? {
             return Ok(false);
         }
-        for other in self.versions.replicas(&replica.id)?.iter().filter(|other| other.slot != replica.slot) {
+        for other in self.versions.repositories.replicas(&replica.id)?.iter().filter(|other| other.slot != replica.slot)
+        {
             if other.has(content)? {
                 return Ok(false);
             }
@@ -33,7 +34,9 @@ impl Job<'_> {
     /// The versions that only this store has, oldest first. The last files of a deleted bucket without a folder are versions too.
     pub(super) fn versions_only_in(&self, replica: &Replica) -> Result<Vec<Content>> {
         let mut found = self.versions_from(0, |row| self.is_only_in(replica, (row.size, row.blake3)))?;
-        if self.node.is_deleted_here(&self.bucket) && !KeptFolder::of(&self.node.root, &self.bucket.id).exists() {
+        if self.versions.catalog.is_deleted_here(&self.bucket)
+            && !KeptFolder::of(&self.versions.root, &self.bucket.id).exists()
+        {
             let (past, mut seen) = (self.past()?, found.iter().copied().collect::<HashSet<Content>>());
             self.each_present(&past, past.end(), &mut |file| {
                 let content = (file.size, file.blake3);
@@ -82,7 +85,7 @@ impl Job<'_> {
         let spools = [wanted.spool(bytes)?];
         let copied = fetching_ahead(&spools, || contents.iter().try_for_each(|it| self.copy_here(replica, *it)));
         // A person may have erased one of them meanwhile.
-        self.versions.erase_soon(&self.bucket.id, Vec::new())?;
+        self.versions.repositories.erase_soon(&self.bucket.id, Vec::new())?;
         copied.and_then(|()| self.repository.packs.sync().map_err(Error::from))
     }
 

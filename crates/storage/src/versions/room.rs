@@ -1,13 +1,14 @@
 //! The sweep for room. `budget` chooses what stays; this gives it the contents of a bucket, and carries that out.
 
-use super::budget::{self, Budget, Copies, Shelf, Usage};
-use super::job::{Effort, Job};
-use super::limits::{Dropping, Stuck};
+use super::job::Job;
 use super::manifests::Marker;
 use super::repair_copies::{GivenUp, RepairCopies};
-use super::retention::Dropped;
 use super::thinning::OldVersions;
-use crate::error::{Error, Result};
+use crate::repositories::budget::{self, Budget, Copies, Shelf, Usage};
+use crate::repositories::limits::{Dropping, Stuck};
+use crate::repositories::repository::Effort;
+use crate::repositories::retention::Dropped;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::packs::{Purpose, Sweep};
 
 struct Contents<'a> {

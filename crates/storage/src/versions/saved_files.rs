@@ -2,29 +2,30 @@
 //!
 //! Damaged bytes have no recorded hash. So a saved file also goes with the version that the ledger had at its path when it was saved.
 
+use super::Versions;
 use super::job::Job;
-use super::replica::Content;
-use super::{Versions, unwatched};
-use crate::api::VersionsMode;
-use crate::error::Result;
-use crate::node::chain::marks::is_foreign;
-use crate::node::files::replaced::{Replaced, SavedFile};
-use crate::node::health::incidents;
-use crate::problem::Code;
+use crate::buckets::replaced::{Replaced, SavedFile};
+use crate::catalog::incidents;
+use crate::chain::marks::is_foreign;
+use crate::repositories::replica::Content;
+use crate::repositories::unwatched;
 use std::collections::{BTreeSet, HashSet};
+use wizefs_api::VersionsMode;
+use wizefs_api::error::Result;
+use wizefs_api::problem::Code;
 use wizefs_fs::{AnyBucket, BucketPath, FoundKind, Purpose};
 use wizefs_ledger::{BucketId, Past, TreePath, TxId};
 
 /// What an erasure is about.
-pub(super) struct Erasing<'a> {
+pub struct Erasing<'a> {
     /// The puts of its versions, and their contents.
-    pub(super) puts: HashSet<TxId>,
-    pub(super) contents: BTreeSet<Content>,
+    pub puts: HashSet<TxId>,
+    pub contents: BTreeSet<Content>,
     /// Its files are these documents, and all that was at or below `top`.
-    pub(super) documents: &'a HashSet<u64>,
-    pub(super) top: Option<&'a TreePath>,
+    pub documents: &'a HashSet<u64>,
+    pub top: Option<&'a TreePath>,
     /// All that was saved of them before this position goes, whatever it stood in for.
-    pub(super) all_before: u64,
+    pub all_before: u64,
 }
 
 fn has_one_of(file: &SavedFile, contents: &BTreeSet<Content>) -> bool {
@@ -36,17 +37,17 @@ impl Job<'_> {
     /// The saved files that may be erased, each with its time. There is none while work that was set aside waits for its owner.
     fn saved_files(&self) -> Result<Vec<(SavedFile, u64)>> {
         let mut files: Vec<(SavedFile, u64)> = Vec::new();
-        if incidents::has_about(self.node, Code::FILES_SET_ASIDE, self.name.as_str()) {
+        if incidents::has_about(&self.versions.root, Code::FILES_SET_ASIDE, self.name.as_str()) {
             return Ok(files);
         }
-        for (folder, time_us) in Replaced::folders_of(self.node, &self.name, &self.bucket.id)? {
+        for (folder, time_us) in Replaced::folders_of(&self.versions.buckets, &self.name, &self.bucket.id)? {
             files.extend(SavedFile::all_in(&folder)?.into_iter().map(|file| (file, time_us)));
         }
         Ok(files)
     }
 
     /// The saved files that go with an erasure.
-    pub(super) fn choose_saved(&self, past: &Past, erasing: &Erasing<'_>) -> Result<Vec<SavedFile>> {
+    pub fn choose_saved(&self, past: &Past, erasing: &Erasing<'_>) -> Result<Vec<SavedFile>> {
         let mut chosen: Vec<SavedFile> = Vec::new();
         for (file, time_us) in self.saved_files()? {
             self.advance(0, 0)?;
@@ -72,7 +73,7 @@ impl Job<'_> {
     }
 
     /// The saved files that go with the content of a put. Call this while the ledger still has that.
-    pub(super) fn saved_with(&self, put: &TxId, content: Content) -> Result<Vec<SavedFile>> {
+    pub fn saved_with(&self, put: &TxId, content: Content) -> Result<Vec<SavedFile>> {
         // Without versions, the index of the past may not exist yet.
         if self.saved_files()?.is_empty() {
             return Ok(Vec::new());
@@ -84,7 +85,7 @@ impl Job<'_> {
         self.choose_saved(&past, &erasing)
     }
 
-    pub(super) fn erase_all_saved(&self) -> Result<()> {
+    pub fn erase_all_saved(&self) -> Result<()> {
         self.saved_files()?.iter().try_for_each(|(file, _)| file.remove())
     }
 
@@ -95,14 +96,14 @@ impl Job<'_> {
     }
 }
 
-impl Versions<'_> {
+impl Versions {
     /// Record the bytes of a file as a version, when the repair that replaces them has all its content. A file with several names is
     /// left alone, because the others would get these bytes as their recorded content.
-    pub(in crate::node) fn keep_before_repair(&self, id: &BucketId, stored: &AnyBucket, path: &BucketPath) {
+    pub fn keep_before_repair(&self, id: &BucketId, stored: &AnyBucket, path: &BucketPath) {
         let AnyBucket::Loopback(files) = stored else { return };
         let has_one_name = files.inode_at(path).is_ok_and(|(_, names)| names == 1);
         let is_file = stored.inspect(path).is_ok_and(|found| found.is_some_and(|found| found.kind == FoundKind::File));
-        if self.mode(id) == VersionsMode::On
+        if self.repositories.mode(id) == VersionsMode::On
             && has_one_name
             && is_file
             && let Err(error) = stored.examine(path, Purpose::Keep)
@@ -112,14 +113,14 @@ impl Versions<'_> {
     }
 
     /// After a repair: remove the saved files that have become versions. A failure only leaves some.
-    pub(crate) fn drop_saved_versions(&self, id: &BucketId, saved: &Replaced) {
+    pub fn drop_saved_versions(&self, id: &BucketId, saved: &Replaced) {
         let remove = || -> Result<()> {
-            let (files, repository) = (saved.files()?, self.repository(id)?);
+            let (files, repository) = (saved.files()?, self.repositories.repository(id)?);
             if files.is_empty() || repository.settings().mode != VersionsMode::On {
                 return Ok(());
             }
-            self.try_persist(id)?;
-            let job = Job::begin(*self, &repository, &unwatched)?;
+            self.repositories.try_persist(id)?;
+            let job = Job::begin(self, &repository, &unwatched)?;
             let past = job.past()?;
             for file in files {
                 if let Some(blake3) = file.blake3()

@@ -7,23 +7,22 @@
 use super::file_reader::FileReader;
 use super::job::{Job, visiting};
 use super::outflow::Outflow;
-use super::replica::{Content, Replica, Sent};
 use super::tally::content_put;
-use crate::error::{Error, Kind, Result};
-use crate::node::buckets::kept::KeptFolder;
-use crate::node::copies::Copies;
-use crate::node::files::stored::StoredFiles;
-use crate::node::health::is_hanging;
-use crate::offsite::Slot;
-use crate::peer::Wanted;
+use crate::buckets::stored::StoredFiles;
+use crate::catalog::disks::is_hanging;
+use crate::catalog::kept::KeptFolder;
+use crate::repositories::replica::{Content, Replica, Sent};
 use rustix::io::Errno;
 use std::collections::HashSet;
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::error::FsResult;
 use wizefs_fs::manifest::Part;
 use wizefs_fs::packs::{Pace, Packs, STORE_AWAY, STORE_REFUSES};
-use wizefs_ledger::{Cause, Entry, History, Logged, Order, Past, TreePath, TxId};
+use wizefs_ledger::{Cause, Entry, LogScope, Logged, Order, Past, TreePath, TxId};
+use wizefs_peer::Wanted;
+use wizefs_stores::Slot;
 
 /// This many unreadable contents are tried again in each round. The others follow when one of them can be read.
 const MOST_RETRIED: usize = 256;
@@ -66,24 +65,26 @@ impl<'a, 'o> Intake<'a, 'o> {
     }
 
     fn files(&mut self) -> Result<StoredFiles> {
-        let (node, bucket) = (self.job.node, &self.job.bucket);
-        if !KeptFolder::of(&node.root, &bucket.id).exists() {
-            return StoredFiles::of(node, bucket);
+        let bucket = &self.job.bucket;
+        if !KeptFolder::of(&self.job.versions.root, &bucket.id).exists() {
+            return StoredFiles::of(&self.job.versions.buckets, bucket);
         }
         match &self.deleted_files {
             Some(files) => Ok(files.clone()),
-            None => Ok(self.deleted_files.insert(StoredFiles::of_deleted(node, &bucket.id)?).clone()),
+            None => {
+                Ok(self.deleted_files.insert(StoredFiles::of_deleted(&self.job.versions.buckets, &bucket.id)?).clone())
+            }
         }
     }
 
     fn take_file(&mut self, (size, blake3): Content, path: &TreePath) -> Result<bool> {
         let job = self.job;
         self.outflow.connect()?;
-        let gives_up = || is_hanging(job.node, &job.name) || job.advance(0, 0).is_err();
+        let gives_up = || is_hanging(&job.versions.catalog, &job.name) || job.advance(0, 0).is_err();
         // The contents count as unreadable, and the bucket has a problem that says why.
         let Some(Ok(files)) = (!gives_up()).then(|| self.files()) else { return Ok(false) };
 
-        let path = crate::name::bucket_path(path.as_bytes())?;
+        let path = wizefs_api::name::bucket_path(path.as_bytes())?;
         let copied = self.attempt(|packs, pace| {
             let mut reader = FileReader::begin(files, path, Wanted { size, blake3 }, &gives_up)?;
             packs.copy_bytes(&mut reader, size, &blake3, pace)
@@ -92,7 +93,7 @@ impl<'a, 'o> Intake<'a, 'o> {
     }
 
     pub(super) fn take_from_stores(&mut self, content @ (size, blake3): Content) -> Result<bool> {
-        for other in self.job.versions.stores_with(&self.replica.id, content)? {
+        for other in self.job.versions.repositories.stores_with(&self.replica.id, content)? {
             if self.absent.contains(&other.slot) {
                 continue;
             }
@@ -116,7 +117,8 @@ impl<'a, 'o> Intake<'a, 'o> {
 
     /// The size of a content if only other stores have it, and else 0.
     fn bytes_elsewhere(&self, content: Content) -> Result<u64> {
-        let is_elsewhere = !self.replica.has(content)? && self.job.versions.is_backed_up(&self.replica.id, content)?;
+        let is_elsewhere =
+            !self.replica.has(content)? && self.job.versions.repositories.is_backed_up(&self.replica.id, content)?;
         Ok(if is_elsewhere { content.0 } else { 0 })
     }
 
@@ -154,7 +156,7 @@ impl<'a, 'o> Sender<'a, 'o> {
 
         let (past, sent) = (job.past()?, replica.sent());
         // A copy gets its contents after their transactions.
-        let is_copy = Copies::of(job.node).is_copy(&job.bucket.id)?;
+        let is_copy = job.versions.catalog.is_copy(&job.bucket.id)?;
         let end = if is_copy { job.repository.tally().followed.min(past.end()) } else { past.end() };
         let first = job.first_in_store(&past, &sent, keep)?;
         let mut sender = Sender { intake, job, past, sent, end, first, has_come_early: false };
@@ -217,12 +219,12 @@ impl<'a, 'o> Sender<'a, 'o> {
         self.sent.lacking = 0;
         let mut is_clear = true;
         for put in retried.iter().filter(|put| !replaced.contains(put)) {
-            is_clear &= job.node.logged(put)?.map_or(Ok(false), |logged| self.send_put(&logged))?;
+            is_clear &= job.versions.chain.logged(put)?.map_or(Ok(false), |logged| self.send_put(&logged))?;
         }
         is_clear &= others == 0 || self.sent.lacking == retried.len() as u64;
         self.sent.lacking += others;
 
-        let history = History::Bucket(job.bucket.id);
+        let history = LogScope::Bucket(job.bucket.id);
         visiting(|step| {
             job.ledger.visit_history(&history, Order::OldestFirst, Some(new.start), &mut |logged| match logged {
                 Some(logged) if !is_clear || logged.index.is_none_or(|index| index >= new.end) => {
@@ -253,7 +255,7 @@ impl<'a, 'o> Sender<'a, 'o> {
         }
 
         let Some((path, entry)) = self.present_at(index, first_path, content)? else { return Ok(false) };
-        let is_excluded = job.exclusions.covers_entry(job.node, path.as_bytes(), &entry)?;
+        let is_excluded = job.exclusions.covers_entry(&job.versions.chain, path.as_bytes(), &entry)?;
         if !is_excluded && !self.intake.take_present(content, &path)? {
             self.sent.note_lacking(logged.txid);
         }

@@ -5,11 +5,11 @@
 
 use super::choice::Choice;
 use super::job::Job;
-use crate::api::{Actor, WhyKept};
-use crate::error::{Error, Kind, Result};
-use crate::node::exclusions::Exclusions;
-use crate::who::Records;
+use crate::chain::attribution::Records;
+use crate::exclusions::Exclusions;
 use std::collections::{HashMap, HashSet};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::{self as api, Actor, WhyKept};
 use wizefs_ledger::{Logged, Past, Replaced};
 
 /// The replaced contents that existed at the beginning, and what has followed them. Each is named by the index of its put.
@@ -45,7 +45,7 @@ struct Suspects<'a> {
 
 impl Suspects<'_> {
     fn actors_of(&mut self, change: &Logged) -> Result<&[Actor]> {
-        let record = self.records.of(&self.job.node.attribution, change)?;
+        let record = self.records.of(&self.job.versions.ledger, change)?;
         Ok(record.map_or(&[][..], |record| &record.by))
     }
 
@@ -75,8 +75,8 @@ impl Job<'_> {
     ///
     /// # Errors
     /// [`Kind::NotFound`] if others have written all of them.
-    pub(super) fn narrow(&self, past: &Past, choice: &mut Choice, since: u64, by: Option<&str>) -> Result<()> {
-        let names = by.map(|accounts| self.node.attribution.recorded_names(accounts));
+    pub fn narrow(&self, past: &Past, choice: &mut Choice, since: u64, by: Option<&str>) -> Result<()> {
+        let names = by.map(|accounts| self.versions.chain.attribution.recorded_names(accounts));
         let mut suspects = names.map(|names| Suspects { job: self, names, records: Records::default() });
         let lineage = self.lineage(past, since)?;
         let mut judge = |row: &Replaced| -> Result<Verdict> {
@@ -124,14 +124,14 @@ impl Job<'_> {
     /// The put of a version and its index, if no put before the position `since` had that content.
     fn new_put(&self, past: &Past, row: &Replaced, since: u64) -> Result<Option<(u64, Logged)>> {
         self.advance(0, 0)?;
-        let Some(put) = self.node.logged(&row.put)? else { return Ok(None) };
-        let puts = past.puts_with_hash(self.ledger, &crate::api::hex(&row.blake3))?;
+        let Some(put) = self.versions.chain.logged(&row.put)? else { return Ok(None) };
+        let puts = past.puts_with_hash(self.ledger, &api::hex(&row.blake3))?;
         let index = put.index.filter(|own| puts.iter().chain([own]).all(|index| *index >= since));
         Ok(index.map(|index| (index, put)))
     }
 
     fn lineage(&self, past: &Past, since: u64) -> Result<Lineage> {
-        let exclusions = Exclusions::of(self.node, &self.bucket.id)?;
+        let exclusions = Exclusions::of(&self.versions.buckets, &self.bucket.id)?;
         let mut lineage = Lineage::default();
         self.each_replaced(past, since..past.end(), &mut |row| {
             let Some(put) = self.index_of(&row.put)? else { return Ok(()) };
@@ -139,7 +139,7 @@ impl Job<'_> {
             let is_wanted = put < since && row.size > 0 && !self.is_forgotten(&row)?;
             if !is_wanted
                 || self.can_return(past, (row.size, row.blake3))?
-                || exclusions.covered_replaced(self.node, &row)?
+                || exclusions.covered_replaced(&self.versions.chain, &row)?
             {
                 return Ok(());
             }

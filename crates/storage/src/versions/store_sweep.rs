@@ -3,28 +3,27 @@
 //! A store that was away during an erasure follows it only after a notice, so whoever has taken this machine cannot wipe the disk
 //! from the drawer. A hold suspends all of this.
 
-use super::Archives;
-use super::days::days_after;
 use super::job::Job;
-use super::limits::Dropping;
 use super::manifests::Marker;
 use super::outflow::Outflow;
-use super::replica::{Leaving, Replica, Sent};
-use super::settings::FormerDays;
-use crate::api::{VersionsMode, now_us};
-use crate::error::{Error, Result};
-use crate::offsite::Table;
-use crate::offsite::notes::Erased;
+use crate::repositories::days::days_after;
+use crate::repositories::limits::Dropping;
+use crate::repositories::replica::{Leaving, Replica, Sent};
+use crate::repositories::settings::FormerDays;
 use std::collections::HashSet;
+use wizefs_api::error::{Error, Result};
+use wizefs_api::{VersionsMode, now_us};
 use wizefs_fs::packs::{Purpose, Sweep};
 use wizefs_ledger::Past;
+use wizefs_stores::Table;
+use wizefs_stores::notes::Erased;
 
 /// The days between the return of a store and the erasures that it has missed.
-pub(crate) const NOTICE_DAYS: u32 = 7;
+pub const NOTICE_DAYS: u32 = 7;
 
 /// Whether a person has said that the erasures are right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Consent {
+pub enum Consent {
     Given,
     NotAsked,
 }
@@ -79,7 +78,7 @@ impl Job<'_> {
         mut inodes: HashSet<u64>,
     ) -> Result<()> {
         let is_archive_only = self.repository.settings().mode == VersionsMode::Off
-            && Archives::of(self.node).protected(&self.bucket.id).is_some();
+            && self.versions.protected_archive(&self.bucket.id).is_some();
         if is_archive_only {
             return Ok(());
         }

@@ -4,16 +4,16 @@
 //! removes the other rows, and only then rewrites packs. If room is short, the pure functions `order::rank` and `budget::choose`
 //! decide what stays.
 
-use super::days::{Beginning, days_before};
 use super::job::{Job, Present};
-use super::limits::Dropping;
 use super::tally::{Update, content_put};
-use crate::api;
-use crate::clock::DAY;
-use crate::error::{Error, Result};
-use crate::node::chain::marks::{Marks, is_foreign};
+use crate::chain::marks::{Marks, is_foreign};
+use crate::repositories::days::{Beginning, days_before};
+use crate::repositories::limits::Dropping;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
+use wizefs_api as api;
+use wizefs_api::clock::DAY;
+use wizefs_api::error::{Error, Result};
 use wizefs_fs::packs::{Purpose, Sweep};
 use wizefs_ledger::{Entry, Past, TreePath, TxId};
 
@@ -96,8 +96,8 @@ impl Job<'_> {
     /// Wait until the ledger has the changes that are reported so far.
     pub(super) fn drain(&self) -> Result<()> {
         // A bucket that is being opened is in no table yet, and its recovery may have reported changes.
-        drop(self.node.opening.lock());
-        match self.node.open_bucket(&self.bucket.id) {
+        drop(self.versions.buckets.opening.lock());
+        match self.versions.buckets.open_bucket(&self.bucket.id) {
             Some(open) => open.fs().map_or(Ok(()), |fs| fs.drain()).map_err(Error::from),
             None => Ok(()),
         }

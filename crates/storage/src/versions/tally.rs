@@ -4,29 +4,16 @@
 //! after they have lost records.
 
 use super::job::{Job, PAGE, is_removal, visiting};
-use super::lives::Lives;
-use super::{Holds, rows};
-use crate::api::VersionsMode;
-use crate::error::Result;
+use crate::repositories::lives::Lives;
+use crate::repositories::tally::{Lost, Tally};
+use crate::version_rows;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, HashSet};
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
-use wizefs_ledger::{Cause, FileOp, History, Logged, Order, Past, Replaced, Transaction, TreePath, TxId};
-
-/// The number of paths that a tally remembers of the missed contents.
-const MOST_NAMED: usize = 3;
-
-/// Why present contents are not kept.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) enum Obstacle {
-    /// Nobody has tried to store them yet.
-    #[default]
-    None,
-    Unreadable,
-    Space,
-    Disk,
-}
+use wizefs_api::VersionsMode;
+use wizefs_api::error::Result;
+use wizefs_ledger::{Cause, FileOp, LogScope, Logged, Order, Past, Replaced, Transaction, TreePath, TxId};
 
 /// How urgent a repair copy is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -37,68 +24,6 @@ pub(super) enum Class {
     Save,
     /// The bucket had it at its beginning, or a sweep has dropped it.
     Earlier,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Tally {
-    /// Everything here is about the log up to this size.
-    pub(super) followed: u64,
-    /// Whether the contents that the bucket had at its beginning are still coming in.
-    pub(super) is_initial: bool,
-    /// Whether the tree must be compared with the packs.
-    pub(super) needs_survey: bool,
-    /// The number of rows of [`Unkept`], and the sum of their sizes.
-    pub(super) unkept: u64,
-    pub(super) unkept_bytes: u64,
-    pub(super) obstacle: Obstacle,
-    /// The last transaction that replaced a content which is not kept.
-    pub(super) gap: Option<u64>,
-    /// The number of replaced contents that should be kept and are not, and when the last one was replaced.
-    pub(super) missed: u64,
-    pub(super) missed_us: u64,
-    /// The number of those that no `sync` has named yet.
-    pub(super) unreported: u64,
-    /// The stored paths of the last few.
-    pub(super) missed_paths: Vec<TreePath>,
-    pub(super) lost: Lost,
-    /// The size of the largest content that was overwritten without a repair copy, and when that was.
-    pub(super) largest_copied: (u64, u64),
-    /// What was replaced before this position may have been dropped or erased.
-    pub(super) dropped: u64,
-}
-
-/// The established or held contents that are gone. This counts only until the problem `bytes-lost` is acknowledged.
-#[derive(Debug, Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Lost {
-    pub(super) count: u64,
-    /// The stored paths of the first few.
-    pub(super) paths: Vec<TreePath>,
-}
-
-impl Tally {
-    /// For a bucket that has a history already.
-    pub(super) fn beginning_at(followed: u64) -> Tally {
-        Tally { followed, is_initial: true, needs_survey: true, ..Tally::default() }
-    }
-
-    /// That size, unless it was overwritten before a time.
-    pub(super) fn headroom(&self, since_us: u64) -> u64 {
-        let (size, time_us) = self.largest_copied;
-        if time_us >= since_us { size } else { 0 }
-    }
-
-    /// Note a replaced content that is not kept, and whether it should be.
-    pub(super) fn note_gap(&mut self, replaced: &Replaced, is_missed: bool) {
-        self.gap = self.gap.max(Some(replaced.index));
-        if is_missed {
-            self.missed += 1;
-            self.unreported += 1;
-            self.missed_us = replaced.time_us;
-            self.missed_paths.retain(|path| *path != replaced.path);
-            self.missed_paths.insert(0, replaced.path.clone());
-            self.missed_paths.truncate(MOST_NAMED);
-        }
-    }
 }
 
 /// A present content that is not kept.
@@ -116,7 +41,7 @@ pub(super) struct Unkept {
 }
 
 /// The size and the BLAKE3 of a content, and the place of one of its puts.
-type RowKey = (u64, [u8; 32], u64);
+pub(super) type RowKey = (u64, [u8; 32], u64);
 
 impl Unkept {
     pub(super) fn key(&self) -> RowKey {
@@ -142,7 +67,11 @@ impl<'a> Update<'a> {
 
     /// The rows of a class are ordered by size.
     fn prefix(&self, class: Class, size: u64, blake3: &[u8; 32]) -> Vec<u8> {
-        rows::key(&self.job.bucket.id, rows::UNKEPT, &[&[class as u8][..], &size.to_be_bytes(), blake3].concat())
+        version_rows::key(
+            &self.job.bucket.id,
+            version_rows::UNKEPT,
+            &[&[class as u8][..], &size.to_be_bytes(), blake3].concat(),
+        )
     }
 
     fn key(&self, class: Class, (size, blake3, index): RowKey) -> Vec<u8> {
@@ -152,7 +81,7 @@ impl<'a> Update<'a> {
     fn get(&self, key: RowKey) -> Result<Option<Unkept>> {
         for class in CLASSES {
             let key = self.key(class, key);
-            let row = self.rows.get(&key).cloned().map_or_else(|| rows::get(self.job.ledger, &key), Ok)?;
+            let row = self.rows.get(&key).cloned().map_or_else(|| version_rows::get(self.job.ledger, &key), Ok)?;
             if row.is_some() {
                 return Ok(row);
             }
@@ -223,22 +152,22 @@ impl<'a> Update<'a> {
         if self.lost.is_empty() {
             return Ok(());
         }
-        let Job { node, name, .. } = self.job;
+        let Job { versions, name, .. } = self.job;
         let lost = &mut self.tally.lost;
-        if !node.has_lost_bytes(name) {
+        if !versions.buckets.has_lost_bytes(name) {
             *lost = Lost::default();
         }
 
         lost.count += self.lost.len() as u64;
         lost.paths.append(&mut self.lost);
-        lost.paths.truncate(crate::error::MOST_NAMED);
+        lost.paths.truncate(wizefs_api::error::MOST_NAMED);
         let paths: Vec<String> = lost.paths.iter().map(|path| format!("{name}/{path}")).collect();
-        node.note_lost_among(name, &paths, lost.count)
+        versions.buckets.note_lost_among(name, &paths, lost.count)
     }
 
     /// The stored rows of one class that follow a row.
     pub(super) fn page(&self, class: Class, after: Option<&Unkept>) -> Result<Vec<Unkept>> {
-        let prefix = rows::key(&self.job.bucket.id, rows::UNKEPT, &[class as u8]);
+        let prefix = version_rows::key(&self.job.bucket.id, version_rows::UNKEPT, &[class as u8]);
         let from = after.map_or_else(|| prefix.clone(), |row| [self.key(class, row.key()), vec![0]].concat());
         let mut page = Vec::new();
         let scanned = self.job.ledger.local_scan_from(&prefix, &from, &mut |_, value| {
@@ -255,7 +184,7 @@ impl<'a> Update<'a> {
             self.job.repository.packs.sync()?;
         }
         let encode = |(key, row): (Vec<u8>, Option<Unkept>)| match row {
-            Some(row) => rows::set(key, &row),
+            Some(row) => version_rows::set(key, &row),
             None => Ok((key, None)),
         };
         let rows = std::mem::take(&mut self.rows).into_iter().map(encode).collect::<Result<_>>()?;
@@ -264,7 +193,7 @@ impl<'a> Update<'a> {
 }
 
 /// The size and BLAKE3 that a transaction puts, and where.
-pub(super) fn content_put(transaction: &Transaction) -> Option<((u64, [u8; 32]), &TreePath)> {
+pub fn content_put(transaction: &Transaction) -> Option<((u64, [u8; 32]), &TreePath)> {
     let (FileOp::Put(put) | FileOp::Accept(put)) = &transaction.file()?.op else { return None };
     let (size, blake3) = put.content.file()?;
     Some(((size, blake3?), &put.path))
@@ -272,10 +201,10 @@ pub(super) fn content_put(transaction: &Transaction) -> Option<((u64, [u8; 32]),
 
 impl Job<'_> {
     /// Bring the tally up to date.
-    pub(super) fn count(&self) -> Result<()> {
+    pub fn count(&self) -> Result<()> {
         let mut update = Update::new(self);
         // Whatever is imported after this moment comes after `end`.
-        let is_importing = self.node.conf(&self.name).is_ok_and(|conf| conf.importing);
+        let is_importing = self.versions.catalog.conf(&self.name).is_ok_and(|conf| conf.importing);
         let Some(end) = self.countable_until()? else { return Ok(()) };
         if self.repository.packs.has_losses()? {
             update.tally.needs_survey = true;
@@ -297,7 +226,7 @@ impl Job<'_> {
     }
 
     pub(super) fn index_of(&self, put: &TxId) -> Result<Option<u64>> {
-        Ok(self.node.logged(put)?.and_then(|logged| logged.index))
+        Ok(self.versions.chain.logged(put)?.and_then(|logged| logged.index))
     }
 
     /// Compare the tree and the replaced contents with the packs, as far as the log was followed.
@@ -393,12 +322,17 @@ impl Job<'_> {
         let from = update.tally.followed;
         let mut last = None;
         visiting(|step| {
-            self.ledger.visit_history(&History::Bucket(self.bucket.id), Order::OldestFirst, Some(from), &mut |logged| {
-                let Some(logged) = logged else { return ControlFlow::Continue(()) };
-                let Some(index) = logged.index.filter(|index| *index < end) else { return ControlFlow::Break(()) };
-                last = Some(index);
-                step(self.advance(0, 0).and_then(|()| self.follow_one(update, index, &logged)))
-            })
+            self.ledger.visit_history(
+                &LogScope::Bucket(self.bucket.id),
+                Order::OldestFirst,
+                Some(from),
+                &mut |logged| {
+                    let Some(logged) = logged else { return ControlFlow::Continue(()) };
+                    let Some(index) = logged.index.filter(|index| *index < end) else { return ControlFlow::Break(()) };
+                    last = Some(index);
+                    step(self.advance(0, 0).and_then(|()| self.follow_one(update, index, &logged)))
+                },
+            )
         })?;
         let Some(last) = last else { return Ok(true) };
         if update.tally.unkept > 0 {
@@ -463,7 +397,7 @@ impl Job<'_> {
 
         if is_missed && self.is_home() {
             let is_established = Lives::of(self.ledger, past)?.until(&blake3, replaced.time_us)?.is_established();
-            if is_established || Holds::of(self.node).get(&self.bucket.id)?.is_some() {
+            if is_established || self.versions.holds.get(&self.bucket.id)?.is_some() {
                 update.note_lost(replaced);
             }
         }

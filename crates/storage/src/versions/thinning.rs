@@ -5,42 +5,21 @@
 
 use super::gaps::Gaps;
 use super::job::{Job, is_removal};
-use super::limits::Dropping;
-use super::lives::Lives;
 use super::manifests::Marker;
-use super::order::{Backup, Rank, Tier, Version, rank};
 use super::pending::PendingVersion;
-use super::retention::Dropped;
 use super::tally::Update;
-use crate::api;
-use crate::error::Result;
-use borsh::{BorshDeserialize, BorshSerialize};
+use crate::repositories::limits::Dropping;
+use crate::repositories::lives::Lives;
+use crate::repositories::order::{Backup, Rank, Tier, Version, rank};
+use crate::repositories::periods::{Checkpoint, Period};
+use crate::repositories::retention::Dropped;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ZonedDateTime};
 use std::collections::{HashMap, HashSet};
 use std::ops::{Range, RangeInclusive};
+use wizefs_api as api;
+use wizefs_api::error::Result;
 use wizefs_fs::packs::{SMALL_BYTES, Sweep};
 use wizefs_ledger::{Past, Replaced};
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
-pub(in crate::node) enum Period {
-    Month,
-    Day,
-    Hour,
-}
-
-/// Those of the thinned history are stored, so that another time zone cannot move them.
-#[derive(Debug, Clone, Copy, BorshSerialize, BorshDeserialize)]
-pub(super) struct Checkpoint {
-    pub(super) period: Period,
-    /// The position after the last change of the period.
-    pub(super) end: u64,
-    /// The position that `restore` takes for it. That is a snapshot before, if files were being written or a content was not kept.
-    pub(super) kept_end: u64,
-    /// The time of that position.
-    pub(super) time_us: u64,
-    pub(super) is_complete: bool,
-}
 
 /// A checkpoint, and the versions that no newer or longer one has.
 struct Group {
@@ -74,25 +53,6 @@ pub(super) struct OldVersions<'a> {
     gaps: Gaps,
 }
 
-impl Period {
-    /// The beginning of the period that has a time, in the local zone. A time beyond the calendar is its own period.
-    pub(in crate::node) fn start_us(self, zone: &TimeZone, time_us: u64) -> u64 {
-        let start = |time: ZonedDateTime| match self {
-            Period::Month => time.first_of_month()?.start_of_day(),
-            Period::Day => time.start_of_day(),
-            Period::Hour => time.with().minute(0).second(0).subsec_nanosecond(0).build(),
-        };
-        let time = Timestamp::from_microsecond(time_us.cast_signed()).map(|time| time.to_zoned_datetime(zone.clone()));
-        time.and_then(start).map_or(time_us, |start| u64::try_from(start.timestamp().as_microsecond()).unwrap_or(0))
-    }
-}
-
-impl Checkpoint {
-    fn positions(&self) -> [u64; 2] {
-        [self.end, self.kept_end]
-    }
-}
-
 impl Job<'_> {
     /// Visit the replaced contents, each with the positions at which the tree had it. A `chmod` does not end such a life.
     fn each_life(&self, past: &Past, mut visit: impl FnMut(Replaced, RangeInclusive<u64>) -> Result<()>) -> Result<()> {
@@ -111,10 +71,11 @@ impl Job<'_> {
     }
 
     fn backup_of(&self, row: &Replaced) -> Result<Backup> {
-        if self.versions.is_backed_up(&self.bucket.id, (row.size, row.blake3))? {
+        if self.versions.repositories.is_backed_up(&self.bucket.id, (row.size, row.blake3))? {
             return Ok(Backup::Done);
         }
-        let served = self.versions.replicas(&self.bucket.id)?.iter().map(|replica| replica.sent().until).max();
+        let served =
+            self.versions.repositories.replicas(&self.bucket.id)?.iter().map(|replica| replica.sent().until).max();
         let is_wanted = self.repository.settings().mode == api::VersionsMode::On;
         Ok(if is_wanted && served.is_some_and(|until| until <= row.index) { Backup::Awaited } else { Backup::None })
     }

@@ -1,27 +1,28 @@
 //! Keeps the saves that a rescue or a takeover has undone, also in a bucket that keeps only present contents. No user has replaced them.
 
-use super::days::days_before;
+use super::Versions;
 use super::job::Job;
-use super::{Versions, rows};
-use crate::api::now_us;
-use crate::error::Result;
+use crate::repositories::days::days_before;
+use crate::version_rows;
 use std::ops::Range;
+use wizefs_api::error::Result;
+use wizefs_api::now_us;
 use wizefs_ledger::{BucketId, Cause, Past, Put};
 
 /// For each rollback: its time, and the indexes of the changes that have replaced those contents.
 type Rollbacks = Vec<(u64, Range<u64>)>;
 
-impl Versions<'_> {
-    pub(in crate::node) fn keep_undone(&self, id: &BucketId, indexes: Range<u64>) -> Result<()> {
-        let key = rows::key(id, rows::UNDONE, &[]);
-        let mut all: Rollbacks = rows::get(&self.node.ledger, &key)?.unwrap_or_default();
+impl Versions {
+    pub fn keep_undone(&self, id: &BucketId, indexes: Range<u64>) -> Result<()> {
+        let key = version_rows::key(id, version_rows::UNDONE, &[]);
+        let mut all: Rollbacks = version_rows::get(&self.ledger, &key)?.unwrap_or_default();
         all.push((now_us(), indexes));
-        Ok(self.node.ledger.write_local(&[rows::set(key, &all)?])?)
+        Ok(self.ledger.write_local(&[version_rows::set(key, &all)?])?)
     }
 
     /// The saves that a recovery has given up, oldest first, each with the time of the return of this machine.
-    pub(in crate::node) fn given_up_saves(&self, id: &BucketId) -> Result<Vec<(u64, Cause, Put)>> {
-        let rows = crate::offsite::notes::scan(&self.node.ledger, &crate::root::rows::given_up(id));
+    pub fn given_up_saves(&self, id: &BucketId) -> Result<Vec<(u64, Cause, Put)>> {
+        let rows = wizefs_stores::notes::scan(&self.ledger, &wizefs_datadir::root::rows::given_up(id));
         Ok(rows?.iter().filter_map(|(_, row)| borsh::from_slice(row).ok()).collect())
     }
 }
@@ -30,7 +31,8 @@ impl Job<'_> {
     /// They stay for the bucket's number of days, unless the user erases them.
     fn undone(&self) -> Result<Rollbacks> {
         let mut all: Rollbacks =
-            rows::get(self.ledger, &rows::key(&self.bucket.id, rows::UNDONE, &[]))?.unwrap_or_default();
+            version_rows::get(self.ledger, &version_rows::key(&self.bucket.id, version_rows::UNDONE, &[]))?
+                .unwrap_or_default();
         all.retain(|(time_us, indexes)| self.is_within_days(indexes.end.saturating_sub(1), *time_us));
         Ok(all)
     }

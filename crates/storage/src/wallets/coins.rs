@@ -1,15 +1,14 @@
 //! Coins and blocks: balances, transfers that clients sign, mining.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::access::Caller;
-use crate::node::cluster::Cluster;
-use crate::wallets::{self, Kept};
+use super::Wallets;
+use crate::access::Caller;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
-use wizefs_ledger::{AddressHash, Hash, PublicKey, Signature, Standing, Transaction, TxId, WalletFile};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_datadir::wallets::{self, Kept};
+use wizefs_ledger::{AddressHash, Hash, PublicKey, Signature, Transaction, TxId, WalletFile};
 
 /// How long a prepared transfer waits for its signature.
 const PATIENCE: Duration = Duration::from_secs(600);
@@ -18,7 +17,7 @@ const MOST_PREPARED: usize = 1024;
 
 /// Transfers prepared for clients that sign them themselves.
 #[derive(Default)]
-pub(in crate::node) struct Prepared(Mutex<HashMap<Hash, Draft>>);
+pub struct Prepared(Mutex<HashMap<Hash, Draft>>);
 
 /// A prepared transfer.
 struct Draft {
@@ -56,7 +55,7 @@ impl Prepared {
     }
 }
 
-impl Node {
+impl Wallets {
     fn wallet_line(&self, kept: &Kept, balance: u64) -> Result<api::Wallet> {
         let retired = self.is_retired(kept)?;
         Ok(api::Wallet {
@@ -76,12 +75,12 @@ impl Node {
 
     /// The wallets here, with the addresses that they keep over rotations.
     fn kept_wallets(&self) -> Result<Vec<Kept>> {
-        let with_address = |kept: Kept| Ok(Kept { address: self.address_of(&kept.address)?, ..kept });
+        let with_address = |kept: Kept| Ok(Kept { address: self.chain.address_of(&kept.address)?, ..kept });
         wallets::list(&self.root)?.into_iter().map(with_address).collect()
     }
 
     /// One of them, by name or address.
-    pub(crate) fn kept_wallet(&self, name: &str) -> Result<Kept> {
+    pub fn kept_wallet(&self, name: &str) -> Result<Kept> {
         if let Ok(address) = name.parse::<AddressHash>() {
             for kept in self.kept_wallets()? {
                 if kept.address == address && !self.is_retired(&kept)? {
@@ -90,14 +89,14 @@ impl Node {
             }
         }
         let kept = wallets::find(&self.root, name)?;
-        Ok(Kept { address: self.address_of(&kept.address)?, ..kept })
+        Ok(Kept { address: self.chain.address_of(&kept.address)?, ..kept })
     }
 
     /// How many coins an address can spend.
     ///
     /// # Errors
     /// The ledger cannot be read.
-    pub(crate) fn balance(&self, address: &AddressHash) -> Result<u64> {
+    pub fn balance(&self, address: &AddressHash) -> Result<u64> {
         Ok(self.ledger.balance(address)?)
     }
 
@@ -105,7 +104,7 @@ impl Node {
     ///
     /// # Errors
     /// The folder or the ledger cannot be read.
-    pub(crate) fn wallets(&self) -> Result<Vec<api::Wallet>> {
+    pub fn wallets(&self) -> Result<Vec<api::Wallet>> {
         let kept = self.kept_wallets()?;
         let balances = self.ledger.balances(kept.iter().map(|kept| kept.address))?;
         let balance_of = |kept: &Kept| balances.get(&kept.address).copied().unwrap_or_default();
@@ -116,7 +115,7 @@ impl Node {
     ///
     /// # Errors
     /// The folder cannot be read.
-    pub(crate) fn wallet_addresses(&self) -> Result<Vec<AddressHash>> {
+    pub fn wallet_addresses(&self) -> Result<Vec<AddressHash>> {
         Ok(self.kept_wallets()?.into_iter().map(|kept| kept.address).collect())
     }
 
@@ -124,7 +123,7 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::NotFound`] if there is none.
-    pub(crate) fn wallet_named(&self, name: &str) -> Result<api::Wallet> {
+    pub fn wallet_named(&self, name: &str) -> Result<api::Wallet> {
         let kept = self.kept_wallet(name)?;
         self.wallet_line(&kept, self.balance(&kept.address)?)
     }
@@ -133,23 +132,23 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] if there are not enough coins.
-    pub(crate) fn draft_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Transaction> {
+    pub fn draft_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Transaction> {
         Ok(self.ledger.draft_transfer(from, to, amount)?)
     }
 
     /// Draft a transfer, and keep it until its signature arrives. Returns the hash to sign, which identifies the transfer.
     ///
     /// # Errors
-    /// As [`Node::draft_transfer`].
-    pub(crate) fn prepare_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Hash> {
+    /// As [`Wallets::draft_transfer`].
+    pub fn prepare_transfer(&self, from: &PublicKey, to: AddressHash, amount: u64) -> Result<Hash> {
         Ok(self.prepared.keep(self.draft_transfer(from, to, amount)?))
     }
 
     /// Accept a prepared transfer with its signature. Returns `None` if the hash is unknown or too old.
     ///
     /// # Errors
-    /// [`Kind::Refused`] for a wrong signature, after which the right one is still accepted; as [`Node::transfer`].
-    pub(crate) fn sign_transfer(&self, handle: &Hash, signature: Signature, mine: bool) -> Result<Option<api::Sent>> {
+    /// [`Kind::Refused`] for a wrong signature, after which the right one is still accepted; as [`Wallets::transfer`].
+    pub fn sign_transfer(&self, handle: &Hash, signature: Signature, mine: bool) -> Result<Option<api::Sent>> {
         let signed = self.prepared.sign(handle, signature)?;
         signed.map(|bytes| self.transfer(bytes, mine)).transpose()
     }
@@ -159,10 +158,10 @@ impl Node {
     ///
     /// # Errors
     /// [`Kind::Refused`] if it is not valid; [`Kind::Spent`] if another transfer has spent the coins.
-    pub(crate) fn transfer(&self, bytes: Vec<u8>, mine: bool) -> Result<api::Sent> {
+    pub fn transfer(&self, bytes: Vec<u8>, mine: bool) -> Result<api::Sent> {
         let txid = self.ledger.submit_transfer(bytes)?;
-        let kept = if mine { self.seal_or_keep() } else { self.ledger.sync().map_err(Error::from) };
-        self.sealer.notice();
+        let kept = if mine { self.chain.seal_or_keep() } else { self.ledger.sync().map_err(Error::from) };
+        self.chain.sealer.notice();
         // The transfer is accepted anyway, so repeating it would pay twice.
         kept.map_err(|mut error| {
             error.message = format!("the transfer {txid} is pending, but not durable yet: {}", error.message);
@@ -171,7 +170,7 @@ impl Node {
         self.sent(&txid)
     }
 
-    pub(crate) fn sent(&self, txid: &TxId) -> Result<api::Sent> {
+    pub fn sent(&self, txid: &TxId) -> Result<api::Sent> {
         let block = self.ledger.transaction(txid)?.and_then(|logged| logged.block);
         let status = if block.is_some() { api::TxStatus::Final } else { api::TxStatus::Pending };
         Ok(api::Sent { v: api::V, txid: txid.to_string(), status, block })
@@ -180,8 +179,8 @@ impl Node {
     /// Send coins of a wallet in this root that has no passphrase.
     ///
     /// # Errors
-    /// [`Kind::Passphrase`] if the wallet has one; as [`Node::transfer`].
-    pub(crate) fn send(&self, from: &str, to: AddressHash, amount: u64, mine: bool) -> Result<api::Sent> {
+    /// [`Kind::Passphrase`] if the wallet has one; as [`Wallets::transfer`].
+    pub fn send(&self, from: &str, to: AddressHash, amount: u64, mine: bool) -> Result<api::Sent> {
         let kept = self.kept_wallet(from)?;
         let WalletFile::Plain(wallet) = &kept.file else {
             return Err(Error::new(Kind::Passphrase, format!("wallet {} has a passphrase", kept.name)));
@@ -195,43 +194,31 @@ impl Node {
     /// Seal a block with a stamp now, even if nothing is pending, because each block pays a reward.
     ///
     /// # Errors
-    /// As [`Node::seal`].
-    pub(crate) fn mine(&self) -> Result<api::Block> {
-        if Cluster::of(self).is_staked() {
+    /// As `Chain::seal`.
+    pub fn mine(&self) -> Result<api::Block> {
+        if self.members.is_staked() {
             // No block has a stamp or a reward there.
-            return self.seal_empty_block().and_then(|()| self.block(Caller::node(), None));
+            return self.chain.seal_empty_block().and_then(|()| self.log.block(Caller::node(), None));
         }
         let mut height = self.ledger.tip().header.height + 1;
-        self.seal()?;
+        self.chain.seal()?;
         // Blocks of other nodes may come first, and need no stamp.
         loop {
             match self.ledger.block(height)? {
                 Some(block)
                     if block.header.stamp_bits == self.ledger.genesis().stamp_bits || block.header.is_staked() =>
                 {
-                    return self.block(Caller::node(), Some(&height.to_string()));
+                    return self.log.block(Caller::node(), Some(&height.to_string()));
                 }
                 Some(_) => height += 1,
-                None => self.seal_empty_block()?,
+                None => self.chain.seal_empty_block()?,
             }
         }
     }
 
-    /// Keep a transaction until [`Node::sign_transfer`] gets its signature. Returns the hash to sign.
-    pub(crate) fn keep_prepared(&self, transaction: Transaction) -> TxId {
+    /// Keep a transaction until [`Wallets::sign_transfer`] gets its signature. Returns the hash to sign.
+    pub fn keep_prepared(&self, transaction: Transaction) -> TxId {
         self.prepared.keep(transaction)
-    }
-}
-
-impl Node {
-    /// Seal a block even if nothing is pending.
-    pub(in crate::node) fn seal_empty_block(&self) -> Result<()> {
-        if self.ledger.standing() == Standing::Together {
-            return Cluster::of(self).order_block();
-        }
-        self.ledger.seal_always(0)?;
-        self.sealer.announce(self);
-        Ok(())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Parses one page of a listing. Its XML namespace does not matter, because providers use different ones.
 
-use crate::offsite::store::Listed;
+use crate::store::Listed;
 use percent_encoding::percent_decode_str;
 use std::collections::BTreeMap;
 use xml::reader::{EventReader, XmlEvent};
@@ -9,7 +9,7 @@ use xml::reader::{EventReader, XmlEvent};
 const COLD_CLASSES: [&str; 2] = ["GLACIER", "DEEP_ARCHIVE"];
 const MAX_DEPTH: usize = 16;
 
-pub(crate) struct Page {
+pub struct Page {
     pub(super) objects: Vec<(String, Listed)>,
     /// What asks for the next page.
     pub(super) token: Option<String>,
@@ -26,7 +26,7 @@ fn object(mut fields: Fields) -> Option<(String, Listed)> {
 }
 
 /// `None` if the listing is invalid, or cannot be continued.
-pub(crate) fn parse(body: &[u8]) -> Option<Page> {
+pub fn parse(body: &[u8]) -> Option<Page> {
     let mut open: Vec<String> = Vec::new();
     let mut of_page = Fields::new();
     let mut of_object = Fields::new();

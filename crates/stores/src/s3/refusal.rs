@@ -1,9 +1,9 @@
 //! What the error replies of S3 mean: which may pass, and what the user can do about the others.
 
 use super::transfer::Reply;
-use crate::error::{Error, Kind};
-use crate::name::escape;
 use jiff::Timestamp;
+use wizefs_api::error::{Error, Kind};
+use wizefs_api::name::escape;
 
 /// Servers refuse signatures from a clock that differs by more than this many seconds. Some allow less.
 const SKEW_SECONDS: u64 = 300;
@@ -30,7 +30,7 @@ fn is_full(reply: &Reply) -> bool {
 }
 
 /// Whether the same request may succeed in a moment. 409 means that another write of the name is under way.
-pub(crate) fn may_pass(reply: &Reply) -> bool {
+pub fn may_pass(reply: &Reply) -> bool {
     match reply.status.as_u16() {
         _ if is_locked(reply) || is_full(reply) => false,
         408 | 409 | 429 | 500 | 502 | 503 | 504 => true,
@@ -60,7 +60,7 @@ fn skew(reply: &Reply) -> Option<u64> {
 }
 
 /// The error for a reply that is no success. The request was signed for `region`.
-pub(crate) fn error(reply: &Reply, server: &str, region: &str) -> Error {
+pub fn error(reply: &Reply, server: &str, region: &str) -> Error {
     let (status, code) = (reply.status.as_u16(), reply.field("Code").unwrap_or_default());
     let words = [Some(code.clone()), reply.field("Message")].into_iter().flatten().filter(|text| !text.is_empty());
     let words = words.fold(status.to_string(), |all, text| format!("{all}, {}", quoted(&text)));

@@ -1,9 +1,7 @@
 //! Sends one request. It may take any time while bytes move, because a pack needs minutes on a slow line.
 
 use super::S3;
-use crate::error::{Error, Kind};
-use crate::offsite::store::MAX_OBJECT;
-use crate::web::WebClient;
+use crate::store::MAX_OBJECT;
 use bytes::Bytes;
 use http_body::{Frame, SizeHint};
 use parking_lot::Mutex;
@@ -15,6 +13,8 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 use url::Url;
+use wizefs_api::error::{Error, Kind};
+use wizefs_web::WebClient;
 
 /// A request ends when no byte has moved for this long. The kernel may need much of it for what it has taken.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -23,10 +23,10 @@ const TICK: Duration = Duration::from_millis(100);
 /// The bytes that are handed to the connection at once.
 const CHUNK: usize = 64 << 10;
 
-pub(crate) struct Reply {
-    pub(crate) status: StatusCode,
-    pub(crate) headers: HeaderMap,
-    pub(crate) body: Vec<u8>,
+pub struct Reply {
+    pub status: StatusCode,
+    pub headers: HeaderMap,
+    pub body: Vec<u8>,
 }
 
 impl Reply {

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that panics has failed, which is what it is for")]
 
 #[macro_use]
-#[path = "../../../tests/it/skip.rs"]
+#[path = "../../../../tests/it/skip.rs"]
 mod skip;
 
 mod allocator;
@@ -15,9 +15,9 @@ mod handmade;
 mod hostile_archives;
 mod members;
 mod members_of_others;
-#[path = "../../../tests/it/seed.rs"]
+#[path = "../../../../tests/it/seed.rs"]
 mod seed;
 mod shown;
-#[path = "../../../tests/it/sweep.rs"]
+#[path = "../../../../tests/it/sweep.rs"]
 mod sweep;
 mod wait;

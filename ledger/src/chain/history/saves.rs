@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::ops::ControlFlow;
 
 use super::{Step, Timeline, Width};
-use crate::chain::{History, Ledger, Logged, Order, Past, Result};
+use crate::chain::{Ledger, LogScope, Logged, Order, Past, Result};
 use crate::{BucketId, TreePath};
 
 impl Ledger {
@@ -28,7 +28,7 @@ impl Ledger {
     /// See [`crate::LedgerError`].
     pub fn visit_lineage(
         &self,
-        which: &History,
+        which: &LogScope,
         order: Order,
         from: Option<u64>,
         visit: &mut dyn FnMut(Option<Logged>) -> ControlFlow<()>,

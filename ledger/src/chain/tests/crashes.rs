@@ -57,7 +57,7 @@ fn a_crash_at_any_write_loses_nothing_acknowledged() {
             }
             // Rows and transactions come back together: the last change in the ledger is the one in the row.
             if let Some(bucket) = ledger.bucket_named("docs").unwrap() {
-                let history = ledger.history(&History::Bucket(bucket.id), Order::NewestFirst, None, 1).unwrap();
+                let history = ledger.history(&LogScope::Bucket(bucket.id), Order::NewestFirst, None, 1).unwrap();
                 let newest = history[0].transaction.as_ref().and_then(|transaction| transaction.file());
                 assert_eq!(newest.map_or(0, |file| file.change), last);
                 let next = vec![drafted(bucket.id, last + 1, put("after", 1))];

@@ -50,7 +50,7 @@ fn a_replaced_version_is_erased_and_everything_else_holds() {
     let Ok(Bundle::Entries(before)) = fixture.ledger.bundle(0, gone.index as usize) else { panic!("entries") };
     assert_eq!((&remaining[..before.len()], remaining[before.len() + 2]), (&before[..], 0));
     assert!(fixture.ledger.tile(0, 0, gone.index as usize + 1).unwrap().is_some());
-    let history = History::Path(fixture.bucket, path("a/secret"));
+    let history = LogScope::Path(fixture.bucket, path("a/secret"));
     let left = fixture.ledger.history(&history, Order::OldestFirst, None, 9).unwrap();
     assert_eq!(left.iter().map(|logged| logged.txid).collect::<Vec<_>>(), [txids[1], txids[3]]);
     let stored = fixture.store.rows();

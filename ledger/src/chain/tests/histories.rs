@@ -8,7 +8,7 @@ use crate::chain::history::{Trails, walk_back};
 use proptest::prelude::*;
 
 fn of(fixture: &Fixture, text: &str, order: Order) -> Vec<TxId> {
-    let which = History::Path(fixture.bucket, path(text));
+    let which = LogScope::Path(fixture.bucket, path(text));
     let history = fixture.ledger.history(&which, order, None, usize::MAX).unwrap();
     history.into_iter().map(|logged| logged.txid).collect()
 }
@@ -107,27 +107,27 @@ fn whole_histories_page_in_both_orders() {
     fixture.submit((0..9).map(|n| put(&format!("f{n}"), n)).collect());
     fixture.seal();
     fixture.submit(vec![put("late", 1)]);
-    let positions = |which: &History, order, from, limit| -> Vec<Option<u64>> {
+    let positions = |which: &LogScope, order, from, limit| -> Vec<Option<u64>> {
         let history = fixture.ledger.history(which, order, from, limit).unwrap();
         history.iter().map(|logged| logged.index).collect()
     };
-    for which in [History::All, History::Bucket(fixture.bucket)] {
+    for which in [LogScope::All, LogScope::Bucket(fixture.bucket)] {
         assert_eq!(positions(&which, Order::NewestFirst, None, 3), [None, Some(11), Some(10)]);
         assert_eq!(positions(&which, Order::NewestFirst, Some(4), 2), [Some(4), Some(3)]);
         assert_eq!(positions(&which, Order::OldestFirst, Some(10), 9), [Some(10), Some(11), None]);
         assert_eq!(positions(&which, Order::OldestFirst, Some(13), 9), []);
     }
-    assert_eq!(positions(&History::All, Order::OldestFirst, None, 2), [Some(0), Some(1)]);
-    assert_eq!(positions(&History::Bucket(fixture.bucket), Order::OldestFirst, None, 2), [Some(2), Some(3)]);
-    let one = History::Path(fixture.bucket, path("f3"));
+    assert_eq!(positions(&LogScope::All, Order::OldestFirst, None, 2), [Some(0), Some(1)]);
+    assert_eq!(positions(&LogScope::Bucket(fixture.bucket), Order::OldestFirst, None, 2), [Some(2), Some(3)]);
+    let one = LogScope::Path(fixture.bucket, path("f3"));
     assert_eq!(positions(&one, Order::NewestFirst, Some(5), 9), []);
-    let all = History::Path(fixture.bucket, TreePath::root());
+    let all = LogScope::Path(fixture.bucket, TreePath::root());
     assert_eq!(positions(&all, Order::NewestFirst, None, 99).len(), 11);
 }
 
 /// The history of a file by the simplest walk: each trail separately, examining every transaction before it.
 fn plainly(fixture: &Fixture, of: &TreePath) -> Vec<Logged> {
-    let all = fixture.ledger.history(&History::Bucket(fixture.bucket), Order::OldestFirst, None, usize::MAX).unwrap();
+    let all = fixture.ledger.history(&LogScope::Bucket(fixture.bucket), Order::OldestFirst, None, usize::MAX).unwrap();
     let mut trails = vec![(of.clone(), true, all.len())];
     let (mut seen, mut found) = (BTreeSet::new(), BTreeSet::new());
     while let Some(trail) = trails.pop() {
@@ -184,7 +184,7 @@ proptest! {
                 continue;
             }
             prop_assert_eq!(&of(&fixture, &text, Order::NewestFirst), &expected);
-            let newest = fixture.ledger.history(&History::Path(fixture.bucket, path), Order::NewestFirst, None, 2).unwrap();
+            let newest = fixture.ledger.history(&LogScope::Path(fixture.bucket, path), Order::NewestFirst, None, 2).unwrap();
             prop_assert!(expected.iter().take(2).eq(newest.iter().map(|logged| &logged.txid)));
             let oldest = of(&fixture, &text, Order::OldestFirst);
             prop_assert!(oldest.iter().rev().eq(&expected));
@@ -200,7 +200,7 @@ fn a_file_that_goes_to_and_fro_is_followed_in_as_many_steps_as_it_went() {
     fixture.seal();
     let visited = |order, from, most: usize| {
         let (mut looked, mut found) = (0, Vec::new());
-        let history = History::Path(fixture.bucket, path("a"));
+        let history = LogScope::Path(fixture.bucket, path("a"));
         fixture
             .ledger
             .visit_history(&history, order, from, &mut |logged| {
@@ -256,7 +256,7 @@ fn the_history_of_a_directory_reads_those_of_others_only_once() {
     ours.extend(fixture.submit(vec![put("new/docs/c", 5)]));
     fixture.seal();
     let looked = || {
-        let (mut looked, history) = (0, History::Path(fixture.bucket, path("new/docs")));
+        let (mut looked, history) = (0, LogScope::Path(fixture.bucket, path("new/docs")));
         let count = &mut |_| {
             looked += 1;
             ControlFlow::Continue(())

@@ -14,10 +14,10 @@
 //! | key files | `edited_key_files_are_read_or_refused` |
 //! | tiles, nodes of the state map, index, mempool, meta | `edited_stores_are_read_or_refused`, `fsck/tests.rs` a_flipped_bit_anywhere_is_found |
 //! | the whole store as files | `ledger/tests/on_disk.rs` damaged_files_are_reported_and_never_panic, `ledger/tests/torn.rs` |
-//! | addresses of tiles in URLs | `src/rest/proofs.rs` any_address_of_a_tile_is_read_or_refused (*) |
-//! | bao slices | `src/proof_check/slice.rs` edited_slices_are_refused (*) |
+//! | addresses of tiles in URLs | `crates/server/src/rest/proofs.rs` any_address_of_a_tile_is_read_or_refused (*) |
+//! | bao slices | `crates/evidence/src/proof_check/slice.rs` edited_slices_are_refused (*) |
 //! | intents | `fs/src/intent/record.rs` edited_intents_are_read_or_refused |
-//! | zip archives, names in them, records of commits | `zip/tests/it/hostile_archives.rs`, `zip/tests/it/archive/foreign.rs`, `zip/src/reader/names.rs` |
+//! | zip archives, names in them, records of commits | `crates/zip/tests/it/hostile_archives.rs`, `crates/zip/tests/it/archive/foreign.rs`, `crates/zip/src/reader/names.rs` |
 
 use super::*;
 use crate::block::Genesis;
@@ -163,11 +163,11 @@ fn exercise(rows: Rows) {
         drop(ledger.tile(level, 0, size as usize));
         drop(ledger.bundle(0, size as usize));
     }
-    drop(ledger.history(&History::All, Order::NewestFirst, None, 100));
+    drop(ledger.history(&LogScope::All, Order::NewestFirst, None, 100));
     let buckets: Vec<Bucket> = ledger.bucket_named("docs").into_iter().flatten().collect();
     for bucket in buckets {
         drop(ledger.entries(&bucket.id, &mut |_, _| ControlFlow::Continue(())));
-        drop(ledger.history(&History::Path(bucket.id, path("z/b")), Order::OldestFirst, None, 100));
+        drop(ledger.history(&LogScope::Path(bucket.id, path("z/b")), Order::OldestFirst, None, 100));
         drop(ledger.prove_state(&bucket.id, &path("z/b"), &|_| {}));
         drop(ledger.submit(&options().wallet, vec![drafted(bucket.id, 9, put("z/b/new", 1))], &[]));
     }

@@ -266,7 +266,7 @@ fn void_statements_leave_no_trace() {
     merge_only(&cluster, 1);
     merge_only(&cluster, 2);
 
-    let history = first.history(&History::Bucket(bucket), Order::OldestFirst, None, 99).unwrap();
+    let history = first.history(&LogScope::Bucket(bucket), Order::OldestFirst, None, 99).unwrap();
     assert_eq!(history.iter().filter(|logged| logged.index.is_some()).count(), 13, "all of them are in the log");
     let past = past_of(first, &bucket);
     let trees = (0..=past.end()).flat_map(|end| tree_at(first, &past, end).into_values());

@@ -1,23 +1,9 @@
 //! A rescue that a node runs for its page. No node runs during a real one, so this process answers the page meanwhile.
 
 use super::make_way;
-use crate::api::{ErrorBody, Progress, RescueBegun, Rescued, V, Warned, Warns, Working, now_us};
 use crate::cmd::Context;
-use crate::config::{Listen, ListenArgs};
-use crate::error::{Error, Kind, Result, listed};
-use crate::features::offsite::{Rescue, rescue};
-use crate::features::ui::failure_of;
-use crate::http::json;
-use crate::node::health::incidents;
-use crate::offsite::Slot;
-use crate::offsite::credentials::Credentials;
-use crate::offsite::recovery::Recovery;
-use crate::offsite::settings::{self, Address};
-use crate::problem::{Code, Problem};
-use crate::root::{Root, RootLock};
 use crate::terminal::interrupt;
 use crate::terminal::warnings::heard;
-use crate::warning::Warning;
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -32,6 +18,22 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
+use wizefs_api::Warns;
+use wizefs_api::error::{Error, Kind, Result, listed};
+use wizefs_api::problem::{Code, Problem};
+use wizefs_api::response::json;
+use wizefs_api::warning::Warning;
+use wizefs_api::{ErrorBody, Progress, RescueBegun, Rescued, V, Warned, Working, now_us};
+use wizefs_backup::Rescue;
+use wizefs_datadir::config::{Listen, ListenArgs};
+use wizefs_datadir::root::{Root, RootLock};
+use wizefs_interface::failure_of;
+use wizefs_node::rescue::rescue;
+use wizefs_storage::catalog::incidents;
+use wizefs_stores::Slot;
+use wizefs_stores::credentials::Credentials;
+use wizefs_stores::recovery::Recovery;
+use wizefs_stores::settings::{self, Address};
 
 /// The shortest time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
@@ -41,16 +43,13 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
 const RETRY_TIMEOUT: Duration = Duration::from_hours(1);
 /// The last answer needs a moment to leave this process.
 const LINGER: Duration = Duration::from_millis(200);
-
 /// Has the address of the page, beside the plan of a rescue that it has begun.
 const ADDRESS_FILE: &str = "rescue-page";
-
 /// Anybody on this machine can read it, so it has no details.
 const STOPPED: &str = "<!doctype html><html lang=en><meta name=viewport content=width=device-width><title>wizefs</title>\
     <p>Restoring from the backup has stopped. Check that the backup can be reached, and that this computer has enough free space.\
     <form method=post><label>Folder of the backup, if it has moved: <input name=folder></label> <button>Continue</button></form>\
     <p>This command continues too, and names the cause: <code>wizefs offsite rescue RECOVERY-FILE</code>";
-
 const NOTHING: Progress = Progress { files: 0, bytes: 0 };
 
 pub(super) fn run(context: &Context, from: Rescue, address: Option<SocketAddr>) -> Result<()> {
@@ -63,7 +62,7 @@ pub(super) fn run(context: &Context, from: Rescue, address: Option<SocketAddr>) 
 }
 
 /// Continue the rescue that a page has begun in this root, if that was interrupted. Returns the address that shows it.
-pub(in crate::cmd) fn resume(context: &Context) -> Result<Option<SocketAddr>> {
+pub(crate) fn resume(context: &Context) -> Result<Option<SocketAddr>> {
     let root = Root::new(&context.config()?.root);
     let folder = settings::folder(&root);
     // Without that file, the command line has begun it, with options that are unknown here.
@@ -121,7 +120,7 @@ fn replace_node(context: &Context, from: Rescue, address: SocketAddr) -> Result<
     if Rescue::begun_at(&Root::new(&context.config()?.root)).is_none() {
         from.expect_store()?;
     }
-    let id = crate::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
+    let id = wizefs_api::random::text().map_err(|e| Error::io(Kind::Internal, "cannot make an address", &e))?;
     let url = format!("/v1/rescues/{id}");
     print(context, &RescueBegun { v: V, url: url.clone() })?;
 

@@ -1,8 +1,6 @@
 //! Compares what is in a package with what should be there, and collects every difference.
 
 use super::MAX_LINE;
-use crate::api::{self, PackageDifference};
-use crate::error::{Kind, Result};
 use crate::package::litter::is_litter;
 use crate::package::names::composed;
 use crate::package::source::{BESIDE, Item, Place, unreadable};
@@ -10,6 +8,8 @@ use crate::package::{Source, invalid};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, HashMap, HashSet};
+use wizefs_api::error::{Kind, Result};
+use wizefs_api::{self as api, PackageDifference};
 
 /// The largest file that is tried with other line ends, in bytes.
 const MAX_TEXT: usize = 16 << 20;

@@ -2,15 +2,15 @@
 
 use super::Package;
 use super::statements::{DatedNote, Statements};
-use crate::error::Result;
 use crate::package::excerpt::{Date, DateKind, FIRST_LINE, FIRST_LINE_OF_FORMAT_1, Line, Log, MAX_LINE};
 use crate::package::times::{Dated, Judged, Statement};
 use crate::package::{Format, GROWTH, LOG, invalid};
-use crate::parallel::{THREADS, try_map};
 use crate::proof_check::{self, Dates};
 use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
+use wizefs_api::error::Result;
 use wizefs_ledger::{Checkpoint, ConsistencyFile, Hash, Transaction};
+use wizefs_runner::parallel::{THREADS, try_map};
 
 /// Gets the index of an entry, its bytes, and what they say.
 type EntryVisitor<'a> = dyn FnMut(u64, &[u8], &Transaction) -> Result<()> + 'a;

@@ -2,19 +2,19 @@
 
 use super::inventory::Flaw;
 use super::{MAX_LINE, Package};
-use crate::api::{self, PackageFacts};
-use crate::error::Result;
 use crate::package::names::{Namer, composed, is_name_of};
 use crate::package::summary::Summary;
 use crate::package::table::{self, FILES_HEAD};
 use crate::package::trail::{Payload, Trail};
 use crate::package::tree::Entry;
 use crate::package::{FILES, MANIFEST, TAG_MANIFEST, invalid, manifest_line};
-use crate::parallel::{THREADS, try_map};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, HashMap};
+use wizefs_api::error::Result;
+use wizefs_api::{self as api, PackageFacts};
 use wizefs_fs::cipher::commitment;
 use wizefs_ledger::{Content, TreePath};
+use wizefs_runner::parallel::{THREADS, try_map};
 
 /// The files that must be in `data/`.
 #[derive(Default)]

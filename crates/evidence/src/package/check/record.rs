@@ -2,14 +2,14 @@
 
 use super::inventory::Flaw;
 use super::{MAX_LINE, Package};
-use crate::api::{self, Confirmation, EXPORT_KEY, ExportRecord};
-use crate::error::{Error, Result};
 use crate::package::{PROOF, SIGNATURE, STAMP, TAG_MANIFEST, invalid};
 use crate::proof_check;
 use crate::time_stamp::MAX_REPLY;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
+use wizefs_api::error::{Error, Result};
+use wizefs_api::{self as api, Confirmation, EXPORT_KEY, ExportRecord};
 use wizefs_ledger::{BucketId, Checkpoint, Hash, PublicKey, Transaction};
 
 pub(super) struct Signed {

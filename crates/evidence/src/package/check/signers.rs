@@ -1,7 +1,7 @@
 //! Who has signed the entries of a package, and what the chain calls them.
 
-use crate::api::PackageSigner;
 use std::collections::HashMap;
+use wizefs_api::PackageSigner;
 use wizefs_ledger::{Body, PublicKey, Transaction};
 
 #[derive(Default)]

@@ -1,8 +1,8 @@
 //! What witnesses, voters and main chains say in an excerpt, and which of it the user trusts.
 
-use crate::api::{Confirmation, PackageWitness};
 use crate::package::times::{Dated, Judged, Times};
 use std::collections::{BTreeMap, BTreeSet};
+use wizefs_api::{Confirmation, PackageWitness};
 
 /// A checkpoint that voters or a main chain have signed.
 pub(super) struct DatedNote {

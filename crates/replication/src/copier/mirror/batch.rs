@@ -1,22 +1,22 @@
 //! Makes some marked paths of a copy what the chain says: first their names, then their contents, and last their metadata.
 
+use super::Mirror;
 use super::metadata::{Asked, Given};
 use super::moves::NewMoves;
-use super::{Mirror, Problems, bucket_path};
-use crate::error::{Error, Kind, Result};
-use crate::name::BucketName;
-use crate::node::Replaced;
-use crate::node::chain::marks;
-use crate::node::copies::distrust::without_set_id;
-use crate::node::copies::sink::{self, Marks, ToDo};
-use crate::node::files::foreign::is_of_fsck;
-use crate::node::past::FOLDER_MODE;
-use crate::node::versions::Versions;
-use crate::peer::Wanted;
+use crate::local_copies::Problems;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::BucketName;
 use wizefs_fs::{BucketPath, FoundKind, Source};
 use wizefs_ledger::{Cause, Content, EntryNode, Leaf, TreePath};
+use wizefs_peer::Wanted;
+use wizefs_storage::buckets::follower::{self, Marks, ToDo};
+use wizefs_storage::buckets::replaced::Replaced;
+use wizefs_storage::buckets::rights::distrust::without_set_id;
+use wizefs_storage::chain::marks;
+use wizefs_storage::files::foreign::is_of_fsck;
+use wizefs_storage::ledger_paths::{FOLDER_MODE, bucket_path};
 
 /// What the chain has at a path. Under stake, this lacks the set-id bits that another machine has stated.
 pub(super) enum Recorded {
@@ -58,7 +58,7 @@ impl Mirror<'_> {
     /// Update these paths, and remove their marks. Returns those that failed, or must wait for a move.
     pub(super) fn update(&self, paths: &[(TreePath, ToDo)], moves: &mut NewMoves) -> Result<Problems> {
         let mut items = self.items(paths)?;
-        moves.update(self.copies, &self.bucket.id)?;
+        moves.update(self.copier, &self.bucket.id)?;
         items.retain(|item| !moves.cover(&item.path) && !self.is_closed_to_node(item));
         let asked = self.ask_for_metadata(&mut items)?;
         let mut problems = Problems::new();
@@ -79,7 +79,7 @@ impl Mirror<'_> {
             }
         }
         // A folder may have been listed after its move.
-        moves.update(self.copies, &self.bucket.id)?;
+        moves.update(self.copier, &self.bucket.id)?;
         let outdated = items.iter().filter(|item| item.is_outdated).map(|item| &item.path);
         for path in paths.iter().map(|(path, _)| path).filter(|path| moves.cover(path)).chain(outdated) {
             problems.insert(path.clone(), Error::new(Kind::Busy, "it has just been moved or removed").without_hint());
@@ -92,9 +92,9 @@ impl Mirror<'_> {
             problems = paths.iter().map(|(path, _)| (path.clone(), error.clone())).chain(problems).collect();
         }
         let done = paths.iter().filter(|(path, _)| !problems.contains_key(path));
-        let rows: Vec<_> = done.map(|(path, _)| sink::done(&self.bucket.id, path)).collect();
-        self.copies.state.updated.fetch_add(rows.len() as u64, Ordering::Relaxed);
-        self.copies.state.metadata.count(&self.bucket.id, rows.len());
+        let rows: Vec<_> = done.map(|(path, _)| follower::done(&self.bucket.id, path)).collect();
+        self.copier.local_copies.updated.fetch_add(rows.len() as u64, Ordering::Relaxed);
+        self.copier.metadata.count(&self.bucket.id, rows.len());
         self.commit(&rows).map(|()| problems)
     }
 
@@ -113,7 +113,7 @@ impl Mirror<'_> {
         for (path, what) in all {
             let (entry, old) = (self.entry(&path)?, self.found(&path).ok().flatten());
             let is_excluded = match &entry {
-                Some(entry) => self.exclusions.covers_entry(self.copies.node, path.as_bytes(), entry)?,
+                Some(entry) => self.exclusions.covers_entry(&self.copier.chain, path.as_bytes(), entry)?,
                 None => self
                     .exclusions
                     .covers(path.as_bytes(), old.as_ref().is_some_and(|it| it.kind == FoundKind::Directory)),
@@ -122,7 +122,8 @@ impl Mirror<'_> {
                 continue;
             }
 
-            let is_trusted = !self.has_strangers || entry.as_ref().is_some_and(|it| self.copies.has_stated_leaf(it));
+            let is_trusted =
+                !self.has_strangers || entry.as_ref().is_some_and(|it| self.copier.buckets.has_stated_leaf(it));
             let taken = |mode| if is_trusted { mode } else { without_set_id(mode) };
             // A folder keeps the bits that it has, because its entry does not say who has stated them.
             let old_folder_mode = old.as_ref().filter(|old| old.kind == FoundKind::Directory).map(|old| old.mode);
@@ -192,7 +193,7 @@ impl Mirror<'_> {
         let Some(entry) = self.entry(&item.path)? else { return Ok(()) };
         let vouched = marks::Marks::of(self.ledger, &self.bucket.id).last_vouched(&entry, &item.path)?;
         let Some((size, blake3)) = vouched.and_then(|entry| entry.hashed()) else { return Ok(()) };
-        if Versions::of(self.copies.node).is_kept(&self.bucket.id, size, &blake3)? {
+        if self.copier.repositories.is_kept(&self.bucket.id, size, &blake3)? {
             return Ok(());
         }
         let Some(inode) = self.copy.inode_at(&item.at).ok().map(|(inode, _)| inode) else { return Ok(()) };
@@ -200,14 +201,14 @@ impl Mirror<'_> {
             return Ok(());
         }
         // It is saved only once, although the new content may take several tries.
-        if self.copies.state.saved.lock().contains(&(inode, blake3)) {
+        if self.copier.saved.lock().contains(&(inode, blake3)) {
             return Ok(());
         }
         drop(self.room().take(size)?);
         let name = BucketName::new(self.bucket.record.name.as_str())?;
-        let replaced = Replaced::new(self.copies.node, &name)?;
+        let replaced = Replaced::new(&self.copier.buckets, &name)?;
         replaced.save(self.fs, &item.at)?;
-        self.copies.state.saved.lock().insert((inode, blake3));
+        self.copier.saved.lock().insert((inode, blake3));
         let folder = replaced.folder().unwrap_or_default();
         tracing::warn!(bucket = %name, path = %item.path, folder, "foreign on its home: the content before is saved");
         Ok(())

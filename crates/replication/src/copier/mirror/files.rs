@@ -2,13 +2,9 @@
 
 use super::batch::{Item, Recorded};
 use super::index::Origin;
-use super::{ARRIVING, Mirror, Problems, part_name};
-use crate::error::{Error, Kind, Result};
-use crate::node::copies::download::{Download, Room, SMALL_BYTES};
-use crate::node::copies::sink::{self, ToDo};
-use crate::node::versions::Versions;
-use crate::parallel::in_parallel;
-use crate::peer::Wanted;
+use super::{ARRIVING, Mirror, part_name};
+use crate::downloads::{Download, Room, SMALL_BYTES};
+use crate::local_copies::Problems;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -16,9 +12,12 @@ use std::io::Read;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::sync_channel;
-use wizefs_fs::FsError;
-use wizefs_fs::{Attributes, BucketPath, FoundKind, Metadata, Source, sparse};
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_fs::{Attributes, BucketPath, FoundKind, FsError, Metadata, Source, sparse};
 use wizefs_ledger::{BucketKind, Content};
+use wizefs_peer::Wanted;
+use wizefs_runner::parallel::in_parallel;
+use wizefs_storage::buckets::follower::{self, ToDo};
 
 /// Files that are fetched at once.
 const AT_ONCE: usize = 4;
@@ -89,7 +88,7 @@ impl Mirror<'_> {
         let reuse = |files: Vec<(&'a Item, Wanted)>| -> Vec<_> {
             files.into_iter().map(|(item, wanted)| (item, wanted, self.reuse(item, wanted, room))).collect()
         };
-        let new = in_parallel(new.into_values().collect(), |same| sink::following(|| reuse(same)));
+        let new = in_parallel(new.into_values().collect(), |same| follower::following(|| reuse(same)));
         new.into_iter().flatten().chain(reuse(others)).collect()
     }
 
@@ -132,7 +131,7 @@ impl Mirror<'_> {
             Some(given) if given.is_listed => given.metadata.clone(),
             Some(_) => return false,
         };
-        let packs = Versions::of(self.copies.node).packs_with(&self.bucket.id, wanted.size, &wanted.blake3);
+        let packs = self.copier.repositories.packs_with(&self.bucket.id, wanted.size, &wanted.blake3);
         let Ok(Some(packs)) = packs else { return false };
         let sha256 = match &leaf.content {
             // An encrypted file has a commitment there.
@@ -149,14 +148,14 @@ impl Mirror<'_> {
     /// Take a content out of the packs. `None` if they cannot give it, and another machine may.
     fn unpack(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<Option<Ready>> {
         let unpacked = self.read_kept(item, wanted, room);
-        let is_last_hope = || self.copies.sources(self.bucket).is_ok_and(|others| others.is_empty());
+        let is_last_hope = || self.copier.downloads.sources(self.bucket).is_ok_and(|others| others.is_empty());
         unpacked
             .map(Some)
             .or_else(|error| if error.kind != Kind::NotKept && is_last_hope() { Err(error) } else { Ok(None) })
     }
 
     fn read_kept(&self, item: &Item, wanted: Wanted, room: &Room<'_>) -> Result<Ready> {
-        let content = Versions::of(self.copies.node).open(&self.bucket.id, wanted.size, &wanted.blake3)?;
+        let content = self.copier.repositories.open(&self.bucket.id, wanted.size, &wanted.blake3)?;
         if wanted.size < SMALL_BYTES {
             let mut bytes = Vec::new();
             return content.reader().read_to_end(&mut bytes).map(|_| Ready::Bytes(bytes)).map_err(failed);
@@ -238,8 +237,9 @@ impl Mirror<'_> {
     /// Fetch a content under one of its paths. Returns which one that is.
     fn fetch(&self, same: &[(&Item, Wanted)], room: &Room<'_>) -> Result<(usize, Ready)> {
         let mut problem = Error::new(Kind::Stopping, "the node is stopping");
-        for (at, &(item, wanted)) in same.iter().enumerate().take_while(|_| !self.copies.node.is_stopping()) {
-            let download = Download { copies: self.copies, bucket: self.bucket, path: &item.path, wanted };
+        for (at, &(item, wanted)) in same.iter().enumerate().take_while(|_| !self.copier.runner.is_stopping()) {
+            let download =
+                Download { downloads: &self.copier.downloads, bucket: self.bucket, path: &item.path, wanted };
             let ready = if wanted.size < SMALL_BYTES {
                 download.small(room).map(Ready::Bytes)
             } else {
@@ -274,7 +274,7 @@ impl Mirror<'_> {
     fn move_in(&self, file: &Path, (item, wanted): (&Item, Wanted), outlined_by: Option<u64>) -> Result<()> {
         let moved = self.write_bare(&item.at, Source::Moved(file, wanted.blake3), PRIVATE);
         if moved.as_ref().is_err_and(|error| error.kind == Kind::Damaged) {
-            outlined_by.into_iter().for_each(|node| self.copies.links().doubt(node));
+            outlined_by.into_iter().for_each(|node| self.copier.agreement.links().doubt(node));
             std::fs::remove_file(file).map_err(failed)?;
         }
         moved

@@ -2,9 +2,9 @@
 //!
 //! The rows are hints. A content is compared with the chain before it is used.
 
-use crate::error::{Error, Result};
-use crate::notary::bucket_key;
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Result};
+use wizefs_datadir::root::rows::bucket_key;
 use wizefs_ledger::{BucketId, Ledger, Row};
 
 /// Rows from an [`Origin`] to an inode of the copy.

@@ -3,16 +3,15 @@
 
 use super::Mirror;
 use super::batch::{Item, Recorded};
-use crate::error::{Error, Kind, Result};
-use crate::node::cluster::Cluster;
-use crate::node::copies::distrust::{keep_rights, keep_user_xattrs, own_user};
-use crate::node::copies::sink::HasMetadata;
-use crate::node::past::top_folder;
-use crate::node::snapshots::{Rights, RightsAt, Snapshots};
-use crate::peer::copying::{Answer, Source};
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::Metadata;
 use wizefs_fs::Source::Present;
 use wizefs_ledger::{Leaf, NodeRecord, TreePath};
+use wizefs_peer::copying::{Answer, Source};
+use wizefs_storage::buckets::follower::HasMetadata;
+use wizefs_storage::buckets::rights::distrust::{keep_rights, keep_user_xattrs, own_user};
+use wizefs_storage::buckets::rights::{Rights, RightsAt, top_folder};
+use wizefs_storage::snapshots::Snapshots;
 
 /// The metadata of a path on another node.
 pub(super) struct Given {
@@ -41,7 +40,7 @@ impl Mirror<'_> {
     pub(super) fn ask_for_metadata(&self, items: &mut [Item]) -> Result<Asked> {
         let mut open: Vec<&mut Item> =
             items.iter_mut().filter(|it| !matches!(it.recorded, Recorded::Nothing)).collect();
-        let mut nodes = self.copies.sources(self.bucket)?;
+        let mut nodes = self.copier.downloads.sources(self.bucket)?;
         nodes.sort_by_key(|node| node.wallet != self.bucket.record.owner);
         let mut asked = Asked::Away;
         let is_alone = nodes.is_empty();
@@ -52,7 +51,7 @@ impl Mirror<'_> {
             }
             match self.ask_node(&node, &mut open) {
                 _ if node.wallet != self.bucket.record.owner => {}
-                Err(error) if self.copies.answers_for_metadata(self.bucket, node.number) => {
+                Err(error) if self.copier.answers_for_metadata(self.bucket, node.number) => {
                     return Ok(Asked::Failed(error));
                 }
                 Err(error) if error.kind == Kind::Unreachable => {}
@@ -71,11 +70,10 @@ impl Mirror<'_> {
 
     /// Take what the last snapshot has, if nothing has changed since or no machine can know better. Those paths leave `open`.
     fn read_manifest(&self, open: &mut Vec<&mut Item>, is_alone: bool) -> Result<()> {
-        let node = self.copies.node;
-        let snapshots = Snapshots::of(node, &self.bucket.id);
+        let snapshots = Snapshots::of(&self.copier.ledger, &self.bucket.id);
         let Some(latest) = snapshots.latest()?.filter(|_| !open.is_empty()) else { return Ok(()) };
-        let past = self.copies.past_of(&self.bucket.id)?;
-        let all = RightsAt::new(node, &past, past.end())?;
+        let past = self.copier.readers.past_of(&self.bucket.id)?;
+        let all = RightsAt::new(&self.copier.buckets, &past, past.end())?;
         if all.exact().is_none() && !is_alone {
             return Ok(());
         }
@@ -85,7 +83,7 @@ impl Mirror<'_> {
             let entry =
                 if item.path.is_root() { Some(top_folder(&self.bucket.id, None)) } else { self.entry(&item.path)? };
             let Some(entry) = entry else { continue };
-            let Rights { metadata, is_listed, .. } = all.of(node, &item.path, &entry, None)?;
+            let Rights { metadata, is_listed, .. } = all.of(&self.copier.buckets, &item.path, &entry, None)?;
             if is_listed {
                 let origin = metadata.inode ^ home.reverse_bits();
                 item.given = Some(Given { metadata, is_listed, origin, user: own_user(), is_of_home: true });
@@ -97,12 +95,12 @@ impl Mirror<'_> {
 
     /// Ask one node. The paths for which it has an answer leave `open`.
     fn ask_node(&self, node: &NodeRecord, open: &mut Vec<&mut Item>) -> Result<()> {
-        let source = Source { links: self.copies.links(), node: node.number, bucket: &self.bucket.id };
+        let source = Source { links: self.copier.agreement.links(), node: node.number, bucket: &self.bucket.id };
         let is_of_home = node.wallet == self.bucket.record.owner;
         let mut unknown = 0;
         while unknown < open.len() {
             let paths: Vec<&TreePath> = open[unknown..].iter().map(|item| &item.path).collect();
-            let answers = Cluster::of(self.copies.node).runtime()?.block_on(source.metadata(&paths))?;
+            let answers = self.copier.agreement.runtime()?.block_on(source.metadata(&paths))?;
             if answers.paths.is_empty() || answers.paths.len() > paths.len() {
                 return Err(Error::new(Kind::Failed, format!("{} has answered for other paths", node.name)));
             }
@@ -194,6 +192,6 @@ impl Mirror<'_> {
 
     fn note_loss(&self, item: &Item, what: &str, why: &str) {
         let loss = format!("the {what} of {}/{}, because {why}", self.bucket.record.name, item.path);
-        self.copies.state.metadata.note_loss(&self.bucket.id, loss);
+        self.copier.metadata.note_loss(&self.bucket.id, loss);
     }
 }

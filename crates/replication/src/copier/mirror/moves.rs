@@ -1,9 +1,9 @@
 //! The moves that the chain has, and a copy has not repeated yet. At and below their ends, the two mean different files by a path.
 
-use crate::error::Result;
-use crate::node::copies::Copies;
+use crate::copier::Copier;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
+use wizefs_api::error::Result;
 use wizefs_ledger::{BucketId, Transaction, TreePath};
 
 /// The new moves in one bucket, as far as its log was read.
@@ -16,9 +16,9 @@ pub(super) struct NewMoves {
 
 impl NewMoves {
     /// Read what has become final since the last call. Returns whether that has a move.
-    pub(super) fn update(&mut self, copies: &Copies<'_>, bucket: &BucketId) -> Result<bool> {
+    pub(super) fn update(&mut self, copier: &Copier, bucket: &BucketId) -> Result<bool> {
         let mut has_move = false;
-        copies.visit_final(bucket, self.next.or(copies.marked_until(bucket)?), &mut |logged| {
+        copier.readers.visit_final(bucket, self.next.or(copier.local_copies.marked_until(bucket)?), &mut |logged| {
             self.next = logged.index.map(|index| index + 1);
             let moves = logged.transaction.as_ref().and_then(Transaction::file).map(|file| file.op.moves());
             for (one, other) in moves.unwrap_or_default() {

@@ -3,12 +3,14 @@
 //! A repeated move takes the marks below it along, so a folder moves at the cost of one name. A move that cannot be repeated marks
 //! both ends with all below them, and their contents are then found by their hashes.
 
-use super::{Mirror, bucket_path};
-use crate::error::{Error, Result};
-use crate::node::copies::sink::{self, Marks, ToDo};
+use super::Mirror;
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Result};
+use wizefs_datadir::root::rows;
 use wizefs_fs::FoundKind;
 use wizefs_ledger::{Body, Envelope, FileOp, Logged, PublicKey, Transaction, TreePath};
+use wizefs_storage::buckets::follower::{self, Marks, ToDo};
+use wizefs_storage::ledger_paths::bucket_path;
 
 /// Number of transactions that are read at once.
 const TRANSACTIONS: usize = 4096;
@@ -21,13 +23,13 @@ impl Mirror<'_> {
     /// Handle the transactions that have become final since the last call. The first call marks everything.
     pub(super) fn replay(&self) -> Result<()> {
         let (id, size) = (&self.bucket.id, self.ledger.size());
-        if self.copies.marked_until(id)?.is_none() {
-            return Ok(self.ledger.write_local(&sink::rows_of_new_copy(id, size))?);
+        if self.copier.local_copies.marked_until(id)?.is_none() {
+            return Ok(self.ledger.write_local(&follower::rows_of_new_copy(id, size))?);
         }
         let mut has_moved = false;
         loop {
             let mut news = Vec::new();
-            self.copies.visit_news(id, &mut |logged| {
+            self.copier.local_copies.visit_news(id, &mut |logged| {
                 news.push(logged);
                 if news.len() < TRANSACTIONS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })?;
@@ -54,7 +56,9 @@ impl Mirror<'_> {
                 Some(Envelope::Authored(authored)) => match &authored.body {
                     Body::File(file) => self.repeat(&file.op, &authored.author, &marks)?,
                     // Another home has other inodes. And under rules 1, the log may have moves that came too late.
-                    Body::Hand { .. } if has_moves || self.bucket.record.owner != *self.copies.node.wallet.public() => {
+                    Body::Hand { .. }
+                        if has_moves || self.bucket.record.owner != *self.copier.ledger.own().public() =>
+                    {
                         (root.clone(), ToDo::Deep)
                     }
                     _ => continue,
@@ -63,8 +67,8 @@ impl Mirror<'_> {
             };
             if path.is_root() { of_root = of_root.max(Some(what)) } else { marks.add(&path, what)? }
         }
-        let root_row = of_root.map_or_else(|| sink::done(id, &root), |what| sink::to_do(id, &[], what));
-        let rows = [root_row, (sink::seen_row(id), Some((last + 1).to_be_bytes().to_vec()))];
+        let root_row = of_root.map_or_else(|| follower::done(id, &root), |what| follower::to_do(id, &[], what));
+        let rows = [root_row, (rows::seen(id), Some((last + 1).to_be_bytes().to_vec()))];
         if has_moves { self.commit(&rows) } else { self.ledger.write_local(&rows).map_err(Error::from) }
     }
 

@@ -1,12 +1,13 @@
 //! Changes names in a copy. No content leaves it without a name in the spare folder.
 
-use super::{Mirror, SPARE, bucket_path};
-use crate::error::{Error, Kind, Result};
-use crate::node::past::FOLDER_MODE;
+use super::{Mirror, SPARE};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::{BucketPath, Found, FoundKind, LoopbackBucket};
 use wizefs_ledger::TreePath;
+use wizefs_storage::ledger_paths::{FOLDER_MODE, bucket_path};
 
 /// Create the missing folders above a path. `remove` gets what is in their way.
 fn make_folders_above(copy: &LoopbackBucket, path: &BucketPath, remove: &dyn Fn(&Found) -> Result<()>) -> Result<()> {
@@ -48,7 +49,7 @@ impl Mirror<'_> {
     }
 
     pub(super) fn spare_path(&self, blake3: &[u8; 32]) -> PathBuf {
-        self.folder.join(SPARE).join(crate::api::hex(blake3))
+        self.folder.join(SPARE).join(api::hex(blake3))
     }
 
     /// Remove what is at a path, with all below it.
@@ -102,8 +103,8 @@ impl Mirror<'_> {
 
     /// Whether the bucket has never had this content, so that somebody has made it here.
     fn is_unrecorded(&self, blake3: &[u8; 32]) -> Result<bool> {
-        let past = self.copies.past_of(&self.bucket.id)?;
-        Ok(past.puts_with_hash(self.ledger, &crate::api::hex(blake3))?.is_empty())
+        let past = self.copier.readers.past_of(&self.bucket.id)?;
+        Ok(past.puts_with_hash(self.ledger, &api::hex(blake3))?.is_empty())
     }
 
     fn keep_spare(&self, file: &Found, blake3: &[u8; 32]) -> Result<()> {
@@ -111,7 +112,7 @@ impl Mirror<'_> {
         if self.is_adopted
             && let Err(error) = self.room().take(file.size)
         {
-            return if self.needed()?.contains(&crate::api::hex(blake3)) { Err(error) } else { Ok(()) };
+            return if self.needed()?.contains(&api::hex(blake3)) { Err(error) } else { Ok(()) };
         }
         let made = std::fs::create_dir_all(self.folder.join(SPARE));
         made.map_err(|e| Error::io(Kind::Failed, "cannot create the folder for spare contents", &e))?;

@@ -1,17 +1,17 @@
 //! A snapshot as a source of rights for another position in the log: finds the entries that have not changed in between.
 
-use super::{Snapshot, Snapshots};
-use crate::error::Result;
-use crate::node::Node;
-use crate::node::versions::Versions;
-use crate::node::versions::manifests::if_kept;
+use crate::buckets::OpenBuckets;
+use crate::repositories::Repositories;
+use crate::repositories::manifests::if_kept;
+use crate::snapshots::{Snapshot, Snapshots};
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
+use wizefs_api::error::Result;
 use wizefs_fs::error::FsResult;
 use wizefs_fs::manifest::{self, Manifest, Part};
-use wizefs_ledger::{Entry, FileOp, Order, Past, TreePath, TxId};
+use wizefs_ledger::{Entry, FileOp, Ledger, Order, Past, TreePath, TxId};
 
 /// The most changes that are read between a position and a snapshot.
 const MAX_CHANGES: usize = 100_000;
@@ -64,7 +64,7 @@ impl Sources {
     /// The snapshot `first` as a source for the position `end`.
     pub(super) fn open(
         &self,
-        node: &Node,
+        buckets: &OpenBuckets,
         (past, end): (&Past, u64),
         first: Option<&Snapshot>,
         instead: Instead,
@@ -73,7 +73,7 @@ impl Sources {
         let mut all = self.0.lock();
         let opened = match all.get(&(first.index, instead)) {
             Some(known) => known.clone(),
-            None => Opened::nearest(node, past, first, instead)?.map(Arc::new),
+            None => Opened::nearest(buckets, past, first, instead)?.map(Arc::new),
         };
 
         if all.len() == MAX_OPEN {
@@ -85,9 +85,9 @@ impl Sources {
 }
 
 impl Opened {
-    fn of(node: &Node, past: &Past, snapshot: &Snapshot) -> Result<Option<Opened>> {
+    fn of(repositories: &Repositories, past: &Past, snapshot: &Snapshot) -> Result<Option<Opened>> {
         let Some(head) = snapshot.record.head() else { return Ok(None) };
-        let load = |part| Versions::of(node).read_part(&past.bucket(), part);
+        let load = |part| repositories.read_part(&past.bucket(), part);
         let Some(manifest) = if_kept(Manifest::open(head, &load))? else { return Ok(None) };
 
         let around = Around {
@@ -100,12 +100,12 @@ impl Opened {
         Ok(Some(Opened { snapshot: snapshot.clone(), manifest, past: past.clone(), around: Mutex::new(around) }))
     }
 
-    fn nearest(node: &Node, past: &Past, first: &Snapshot, instead: Instead) -> Result<Option<Opened>> {
-        let snapshots = Snapshots::in_past(node, past);
+    fn nearest(buckets: &OpenBuckets, past: &Past, first: &Snapshot, instead: Instead) -> Result<Option<Opened>> {
+        let snapshots = Snapshots::in_past(&buckets.ledger, past);
         let mut next = Some(first.clone());
         for _ in 0..MAX_SNAPSHOTS {
             let Some(snapshot) = next else { break };
-            if let Some(opened) = Opened::of(node, past, &snapshot)? {
+            if let Some(opened) = Opened::of(&buckets.repositories, past, &snapshot)? {
                 return Ok(Some(opened));
             }
             next = match instead {
@@ -132,32 +132,41 @@ impl Source {
     }
 
     /// Under stake, no machine takes owners, ACLs or devices from another.
-    pub(super) fn is_trusted(&self, node: &Node) -> bool {
+    pub(super) fn is_trusted(&self, ledger: &Ledger) -> bool {
         let snapshot = self.snapshot();
-        let is_own = snapshot.author == *node.wallet.public() && snapshot.record.origin.is_none();
-        is_own || !node.ledger.has_strangers()
+        let is_own = snapshot.author == *ledger.own().public() && snapshot.record.origin.is_none();
+        is_own || !ledger.has_strangers()
     }
 
-    pub(super) fn load(&self, node: &Node, part: Part) -> FsResult<Vec<u8>> {
-        Versions::of(node).read_part(&self.opened.past.bucket(), part)
+    pub(super) fn load(&self, repositories: &Repositories, part: Part) -> FsResult<Vec<u8>> {
+        repositories.read_part(&self.opened.past.bucket(), part)
     }
 
     /// Whatever the snapshot has at a path.
-    pub(super) fn look_up(&self, node: &Node, path: &TreePath) -> Result<Option<manifest::Entry>> {
-        Ok(if_kept(self.manifest().find(path.as_bytes(), &|part| self.load(node, part)))?.flatten())
+    pub(super) fn look_up(&self, repositories: &Repositories, path: &TreePath) -> Result<Option<manifest::Entry>> {
+        Ok(if_kept(self.manifest().find(path.as_bytes(), &|part| self.load(repositories, part)))?.flatten())
     }
 
     /// This very entry, if only its name has changed between the position and the snapshot.
-    pub(super) fn find(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<Option<manifest::Entry>> {
-        if self.has_at(node, path, entry)? {
-            return self.look_up(node, path);
+    pub(super) fn find(
+        &self,
+        buckets: &OpenBuckets,
+        path: &TreePath,
+        entry: &Entry,
+    ) -> Result<Option<manifest::Entry>> {
+        if self.has_at(&buckets.ledger, path, entry)? {
+            return self.look_up(&buckets.repositories, path);
         }
-        let moved = self.follow(node, path)?;
-        if moved != *path && self.has_at(node, &moved, entry)? { self.look_up(node, &moved) } else { Ok(None) }
+        let moved = self.follow(&buckets.ledger, path)?;
+        if moved != *path && self.has_at(&buckets.ledger, &moved, entry)? {
+            self.look_up(&buckets.repositories, &moved)
+        } else {
+            Ok(None)
+        }
     }
 
-    fn has_at(&self, node: &Node, path: &TreePath, entry: &Entry) -> Result<bool> {
-        let there = self.opened.past.entry(&node.ledger, self.snapshot().index, path)?;
+    fn has_at(&self, ledger: &Ledger, path: &TreePath, entry: &Entry) -> Result<bool> {
+        let there = self.opened.past.entry(ledger, self.snapshot().index, path)?;
         let Some(there) = there.filter(|there| there.directory_id() == entry.directory_id()) else { return Ok(false) };
         if there.content_txid() == entry.content_txid() {
             return Ok(true);
@@ -165,13 +174,13 @@ impl Source {
 
         // A rename gives a folder another transaction, too.
         let Some(id) = entry.directory_id() else { return Ok(false) };
-        let (around, between) = (self.read_changes(node)?, self.between());
+        let (around, between) = (self.read_changes(ledger)?, self.between());
         let is_read = around.read.start <= between.start && between.end <= around.read.end;
         Ok(is_read && around.changed_folders.get(&id).is_none_or(|places| places.range(between).next().is_none()))
     }
 
     /// The path that an entry has in the snapshot.
-    pub(super) fn follow(&self, node: &Node, path: &TreePath) -> Result<TreePath> {
+    pub(super) fn follow(&self, ledger: &Ledger, path: &TreePath) -> Result<TreePath> {
         let apply = |moved: TreePath, (_, rename): (&u64, &FileOp)| {
             let step = |(to, from): (&TreePath, &TreePath)| {
                 if self.is_later() { moved.rebased(from, to) } else { moved.rebased(to, from) }
@@ -179,20 +188,20 @@ impl Source {
             rename.moves().into_iter().find_map(step).unwrap_or(moved)
         };
 
-        let around = self.read_changes(node)?;
+        let around = self.read_changes(ledger)?;
         let renames = around.renames.range(self.between());
         Ok(if self.is_later() { renames.fold(path.clone(), apply) } else { renames.rev().fold(path.clone(), apply) })
     }
 
     /// Whether this is an earlier snapshot, and no program has changed anything since.
-    pub(super) fn has_only_commands(&self, node: &Node) -> Result<bool> {
+    pub(super) fn has_only_commands(&self, ledger: &Ledger) -> Result<bool> {
         if self.is_later() {
             return Ok(false);
         }
 
         let unknown = &mut self.opened.around.lock().end_of_commands;
         if unknown.start < self.end && self.end < unknown.end {
-            match Snapshots::in_past(node, &self.opened.past).has_only_commands(unknown.start..self.end)? {
+            match Snapshots::in_past(ledger, &self.opened.past).has_only_commands(unknown.start..self.end)? {
                 true => unknown.start = self.end,
                 false => unknown.end = self.end,
             }
@@ -206,7 +215,7 @@ impl Source {
     }
 
     /// Read on from the snapshot towards the position.
-    fn read_changes(&self, node: &Node) -> Result<MutexGuard<'_, Around>> {
+    fn read_changes(&self, ledger: &Ledger) -> Result<MutexGuard<'_, Around>> {
         let past = &self.opened.past;
         let mut around = self.opened.around.lock();
         let (unread, order) = match self.is_later() {
@@ -215,7 +224,7 @@ impl Source {
         };
 
         let mut reached = self.end;
-        Snapshots::in_past(node, past).each_change(unread, order, &mut |change, _, index| {
+        Snapshots::in_past(ledger, past).each_change(unread, order, &mut |change, _, index| {
             if around.count == MAX_CHANGES {
                 reached = if self.is_later() { index + 1 } else { index };
                 return Ok(ControlFlow::Break(()));
@@ -224,7 +233,7 @@ impl Source {
 
             match &change.op {
                 FileOp::Mkdir { path, .. } if !path.is_root() => {
-                    let folder = past.entry(&node.ledger, index, path)?;
+                    let folder = past.entry(ledger, index, path)?;
                     if let Some(id) = folder.and_then(|folder| folder.directory_id()) {
                         around.changed_folders.entry(id).or_default().insert(index);
                     }

@@ -1,9 +1,9 @@
 //! Says whether the tree at a position in the log has existed, and which snapshot stands in for it otherwise.
 
-use super::{Snapshot, Snapshots};
-use crate::error::Result;
-use crate::who::Records;
+use crate::chain::attribution::Records;
+use crate::snapshots::{Snapshot, Snapshots};
 use std::ops::ControlFlow;
+use wizefs_api::error::Result;
 use wizefs_ledger::{Cause, FileOp, Order, TreePath};
 
 /// A snapshot stands in for at most this much later work. A bucket may have had no snapshots for months.
@@ -13,10 +13,10 @@ const MAX_COMMANDS: usize = 20_000;
 
 /// A position in the log, between its snapshots.
 #[derive(Debug, Clone)]
-pub(crate) struct Position {
+pub struct Position {
     end: u64,
-    pub(crate) before: Option<Snapshot>,
-    pub(crate) after: Option<Snapshot>,
+    pub before: Option<Snapshot>,
+    pub after: Option<Snapshot>,
     /// The index, the number and the time of the last change before it.
     last_index: u64,
     last_change: u64,
@@ -34,20 +34,20 @@ pub(crate) struct LateSaves {
 
 impl Position {
     /// The snapshot that has this very tree.
-    pub(crate) fn snapshot(&self) -> Option<&Snapshot> {
+    pub fn snapshot(&self) -> Option<&Snapshot> {
         let before = self.before.as_ref().filter(|snapshot| snapshot.index > self.last_index);
         before.or(self.after.as_ref().filter(|snapshot| snapshot.record.change == self.last_change))
     }
 
     /// The next snapshot, if it has seen everything from here on.
-    pub(super) fn witness(&self) -> Option<&Snapshot> {
+    pub(crate) fn witness(&self) -> Option<&Snapshot> {
         self.after.as_ref().filter(|snapshot| snapshot.record.since <= self.last_change)
     }
 }
 
 impl Snapshots<'_> {
     /// The position after all transactions with a lower index than `end`.
-    pub(crate) fn position(&self, end: u64) -> Result<Position> {
+    pub fn position(&self, end: u64) -> Result<Position> {
         let before = self.before(end)?;
         let after = self.from(end)?;
         let mut position = Position { end, before, after, last_index: 0, last_change: 0, last_time_us: 0 };
@@ -117,7 +117,7 @@ impl Snapshots<'_> {
     }
 
     /// Whether no program has changed anything through the mount. A command records each change before the next.
-    pub(in crate::node) fn has_only_commands(&self, indexes: std::ops::Range<u64>) -> Result<bool> {
+    pub fn has_only_commands(&self, indexes: std::ops::Range<u64>) -> Result<bool> {
         let mut records = Records::default();
         let mut count = 0;
         let mut are_commands = true;
@@ -127,7 +127,7 @@ impl Snapshots<'_> {
                 Cause::Put | Cause::Import => true,
                 // Folders and renames always have this cause.
                 Cause::Mount => {
-                    let record = records.of(&self.node.attribution, logged)?;
+                    let record = records.of(self.own_ledger, logged)?;
                     record.is_some_and(|record| record.by.iter().all(|actor| actor.via != "mount"))
                 }
                 _ => false,
@@ -139,7 +139,7 @@ impl Snapshots<'_> {
     }
 
     /// Whether a snapshot lacks at most an hour of the work that was done until `time_us`.
-    pub(in crate::node) fn is_recent(&self, snapshot: &Snapshot, time_us: u64) -> Result<bool> {
+    pub fn is_recent(&self, snapshot: &Snapshot, time_us: u64) -> Result<bool> {
         let mut next_change_us = time_us;
         self.each_change(snapshot.index..u64::MAX, Order::OldestFirst, &mut |_, logged, _| {
             next_change_us = logged.time_us;
@@ -159,7 +159,7 @@ impl Snapshots<'_> {
     }
 
     /// The snapshot to which a rescue would return, if the present tree is not good enough.
-    pub(in crate::node) fn last_resort(&self) -> Result<Option<Snapshot>> {
+    pub fn last_resort(&self) -> Result<Option<Snapshot>> {
         let position = self.position(self.ledger.size())?;
         let mut earlier = position.before.clone();
         while let Some(snapshot) = earlier {

@@ -1,13 +1,12 @@
 //! Deletions as events: what one program of one account has deleted without a pause.
 
 use super::{Deleted, Fate};
-use crate::api::{self, Actor};
-use crate::error::Result;
-use crate::node::Node;
-use crate::node::past::PastTree;
-use crate::who::Records;
+use crate::chain::attribution::Records;
+use crate::history::{History, PastTree};
 use std::collections::HashMap;
 use std::hash::Hash;
+use wizefs_api::error::Result;
+use wizefs_api::{self as api, Actor};
 use wizefs_ledger::TxId;
 
 /// A longer pause between two deletions ends a group.
@@ -42,7 +41,7 @@ fn numbers<K: Eq + Hash>(deletions: impl IntoIterator<Item = (K, u64)>) -> Vec<u
 
 impl Group {
     /// The groups of these files, the newest first. The missing ones are one group.
-    pub(crate) fn all_of(node: &Node, tree: &PastTree, mut files: Vec<Deleted>) -> Result<Vec<Group>> {
+    pub(crate) fn all_of(history: &History, tree: &PastTree, mut files: Vec<Deleted>) -> Result<Vec<Group>> {
         files.sort_by_key(|file| std::cmp::Reverse((file.index, file.fate != Fate::Missing)));
 
         let mut records = Records::default();
@@ -50,13 +49,13 @@ impl Group {
         for file in files {
             let logged = match file.fate {
                 Fate::Missing => None,
-                Fate::Removed | Fate::InTrash => tree.transaction_at(node, file.index)?,
+                Fate::Removed | Fate::InTrash => tree.transaction_at(&history.ledger, file.index)?,
             };
             let Some(logged) = logged else {
                 singles.push(Group { by: Vec::new(), files: vec![(file.found.entry.txid, file)], time_us: None });
                 continue;
             };
-            let record = records.of(&node.attribution, &logged)?;
+            let record = records.of(&history.ledger, &logged)?;
             let by = record.map(|record| record.by.clone()).unwrap_or_default();
             singles.push(Group { by, files: vec![(logged.txid, file)], time_us: Some(logged.time_us) });
         }

@@ -2,14 +2,14 @@
 //!
 //! A program can choose any name, so this does not stop an attacker who knows wizefs.
 
-use crate::api::Actor;
-use crate::clock::age;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::files::ledger_paths::tree_path;
+use crate::history::History;
+use crate::ledger_paths::tree_path;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
+use wizefs_api::Actor;
+use wizefs_api::clock::age;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_ledger::{Entry, Logged, Past, Replaced, TreePath};
 
@@ -73,7 +73,7 @@ fn steps_above(path: &TreePath) -> Vec<(TreePath, Vec<u8>)> {
 
 /// All paths here are decrypted.
 pub(super) struct Routine<'a> {
-    node: &'a Node,
+    history: &'a History,
     past: &'a Past,
     pub(super) keys: Option<Arc<BucketKeys>>,
     /// Whether programs can still work in the bucket.
@@ -83,18 +83,24 @@ pub(super) struct Routine<'a> {
 }
 
 impl<'a> Routine<'a> {
-    pub(super) fn new(node: &'a Node, past: &'a Past, keys: Option<Arc<BucketKeys>>, is_open: bool) -> Routine<'a> {
-        Routine { node, past, keys, is_open, projects: HashMap::new() }
+    pub(super) fn new(
+        history: &'a History,
+        past: &'a Past,
+        keys: Option<Arc<BucketKeys>>,
+        is_open: bool,
+    ) -> Routine<'a> {
+        Routine { history, past, keys, is_open, projects: HashMap::new() }
     }
 
     fn entry(&self, folder: &TreePath, below: &str, end: u64) -> Result<Option<Entry>> {
         let separator = if folder.is_root() { "" } else { "/" };
-        let path = crate::name::bucket_path(&[folder.as_bytes(), separator.as_bytes(), below.as_bytes()].concat())?;
+        let path =
+            wizefs_api::name::bucket_path(&[folder.as_bytes(), separator.as_bytes(), below.as_bytes()].concat())?;
         let stored = match &self.keys {
             Some(keys) => keys.stored_path(&path).map_err(|e| Error::new(Kind::BadPath, e.to_string()))?,
             None => path,
         };
-        Ok(self.past.entry(&self.node.ledger, end, &tree_path(&stored)?)?)
+        Ok(self.past.entry(&self.history.ledger, end, &tree_path(&stored)?)?)
     }
 
     fn is_project(&mut self, folder: &TreePath, end: u64) -> Result<bool> {
@@ -163,12 +169,12 @@ impl<'a> Routine<'a> {
 
     fn is_near_checkout(&self, repository: &TreePath, row: &Replaced) -> Result<bool> {
         let latest_us = row.time_us.saturating_add(CHECKOUT.as_secs() * 1_000_000);
-        let end = self.past.end_at_time(&self.node.ledger, latest_us)?;
+        let end = self.past.end_at_time(&self.history.ledger, latest_us)?;
 
         let near_write = |name: &str| -> Result<Option<Logged>> {
             let Some(entry) = self.entry(repository, name, end.unwrap_or(row.index))? else { return Ok(None) };
             let is_near = |put: &Logged| Duration::from_micros(row.time_us.abs_diff(put.time_us)) <= CHECKOUT;
-            Ok(self.node.logged(&entry.txid)?.filter(is_near))
+            Ok(self.history.chain.logged(&entry.txid)?.filter(is_near))
         };
 
         let is_overwrite =
@@ -186,14 +192,14 @@ impl<'a> Routine<'a> {
 
     /// Whether this deleted a file that was written after the last commit or stash, so that git cannot have stored it.
     fn is_untracked(&self, repository: &TreePath, row: &Replaced) -> Result<bool> {
-        if self.past.entry(&self.node.ledger, self.past.end(), &row.path)?.is_some() {
+        if self.past.entry(&self.history.ledger, self.past.end(), &row.path)?.is_some() {
             return Ok(false);
         }
 
-        let written_us = self.node.logged(&row.put)?.map_or(0, |logged| logged.time_us);
+        let written_us = self.history.chain.logged(&row.put)?.map_or(0, |logged| logged.time_us);
         for mark in COMMITS {
             let Some(mark) = self.entry(repository, mark, self.past.end())? else { continue };
-            let stored_us = self.node.logged(&mark.txid)?.map_or(0, |logged| logged.time_us);
+            let stored_us = self.history.chain.logged(&mark.txid)?.map_or(0, |logged| logged.time_us);
             // A copy of a repository writes its files in any order.
             if Duration::from_micros(written_us.saturating_sub(stored_us)) < CHECKOUT {
                 return Ok(false);
@@ -219,7 +225,7 @@ impl<'a> Routine<'a> {
                 return Ok(Some(Verdict::Routine));
             }
 
-            let may_continue = self.is_open && age(self.node.runner.now_us(), row.time_us) < CHECKOUT;
+            let may_continue = self.is_open && age(self.history.runner.now_us(), row.time_us) < CHECKOUT;
             return Ok(Some(if may_continue { Verdict::TooEarly } else { Verdict::Loss }));
         }
         Ok(None)

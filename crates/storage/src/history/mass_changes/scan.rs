@@ -4,19 +4,19 @@ use super::burst::{self, Loss, Step, THRESHOLD, WINDOW};
 use super::routine::{Routine, Verdict};
 use super::survivors::Survivors;
 use super::{Burst, Watch, account_at, account_of, actors_of, change, flow, logged_at};
-use crate::clock::{DAY, HOUR, age};
-use crate::error::{Error, Result};
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::exclusions::Exclusions;
-use crate::node::files::ledger_paths::opened;
-use crate::node::versions::Lives;
-use crate::runner::postponed;
-use crate::who::Records;
+use crate::chain::attribution::Records;
+use crate::exclusions::Exclusions;
+use crate::history::History;
+use crate::ledger_paths::opened;
+use crate::repositories::Lives;
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
-use wizefs_ledger::{Cause, FileOp, History, Logged, Order, Past, Replaced};
+use wizefs_api::clock::{DAY, HOUR, age};
+use wizefs_api::error::{Error, Result};
+use wizefs_api::name::BucketName;
+use wizefs_ledger::{Cause, FileOp, Logged, Order, Past, Replaced};
+use wizefs_runner::postponed;
 
 /// A younger content does not count, unless it was adopted.
 const A_WHILE: Duration = HOUR;
@@ -26,7 +26,7 @@ const SETTLING: Duration = Duration::from_secs(10);
 const MAX_PER_DAY: usize = 3;
 
 pub(super) struct Scan<'a> {
-    node: &'a Node,
+    history: &'a History,
     past: &'a Past,
     watch: Watch,
     routine: Routine<'a>,
@@ -40,27 +40,26 @@ pub(super) struct Scan<'a> {
 }
 
 impl<'a> Scan<'a> {
-    pub(super) fn new(node: &'a Node, past: &'a Past, watch: Watch, routine: Routine<'a>) -> Result<Scan<'a>> {
+    pub(super) fn new(history: &'a History, past: &'a Past, watch: Watch, routine: Routine<'a>) -> Result<Scan<'a>> {
         Ok(Scan {
-            node,
+            history,
             past,
             watch,
-            exclusions: Exclusions::read(&node.ledger, &past.bucket(), || Ok(routine.keys.clone()))?,
+            exclusions: Exclusions::read(&history.ledger, &past.bucket(), || Ok(routine.keys.clone()))?,
             routine,
             records: Records::default(),
-            lives: Lives::of(&node.ledger, past)?,
+            lives: Lives::of(&history.ledger, past)?,
             losses: BTreeMap::new(),
             rows: HashMap::new(),
         })
     }
 
     pub(super) fn run(mut self, name: &BucketName, must_stop: &dyn Fn() -> bool) -> Result<()> {
-        let node = self.node;
-        let now_us = node.runner.now_us();
+        let now_us = self.history.runner.now_us();
         let mut end = self.past.end();
         let mut result = Ok(());
 
-        let visited = self.past.replaced(&node.ledger, self.watch.from.unwrap_or(0), &mut |row| {
+        let visited = self.past.replaced(&self.history.ledger, self.watch.from.unwrap_or(0), &mut |row| {
             // The first look at an old bucket does not report its whole history.
             if self.watch.from.is_none() && age(now_us, row.time_us) > DAY {
                 return flow(true);
@@ -78,7 +77,12 @@ impl<'a> Scan<'a> {
         for (account, mut losses) in std::mem::take(&mut self.losses) {
             let recent = self.absorb(&account, &mut losses, &mut bursts)?;
             if losses.len() >= THRESHOLD {
-                let survivors = Survivors { node, name, keys: self.routine.keys.clone(), exclusions: &self.exclusions };
+                let survivors = Survivors {
+                    history: self.history,
+                    name,
+                    keys: self.routine.keys.clone(),
+                    exclusions: &self.exclusions,
+                };
                 let rows: Vec<&Replaced> = losses.iter().map(|loss| &self.rows[&loss.index]).collect();
                 let surviving = survivors.among(self.past, &rows, must_stop)?;
                 losses.retain(|loss| !surviving.contains(&loss.index));
@@ -94,7 +98,7 @@ impl<'a> Scan<'a> {
         }
         bursts.sort_by_key(|burst| burst.first);
 
-        change(node, name, |watch| {
+        change(self.history, name, |watch| {
             // They were acknowledged during the scan.
             if watch.bursts != self.watch.bursts {
                 return Err(postponed());
@@ -112,9 +116,9 @@ impl<'a> Scan<'a> {
     fn absorb(&self, account: &str, losses: &mut Vec<Loss>, bursts: &mut [Burst]) -> Result<Vec<u64>> {
         let mut recent = Vec::new();
         for known in bursts {
-            if account_at(self.node, known.first)? == account {
+            if account_at(self.history, known.first)? == account {
                 known.absorb(losses, self.watch.examined.unwrap_or(0));
-                recent.extend((age(self.node.runner.now_us(), known.last_us) < DAY).then_some(known.first));
+                recent.extend((age(self.history.runner.now_us(), known.last_us) < DAY).then_some(known.first));
             }
         }
         Ok(recent)
@@ -147,7 +151,7 @@ impl<'a> Scan<'a> {
 
     /// Count a content that has left the tree, unless that is harmless.
     fn add(&mut self, row: &Replaced) -> Result<()> {
-        if row.size == 0 || !self.is_old(row)? || self.exclusions.covered_replaced(self.node, row)? {
+        if row.size == 0 || !self.is_old(row)? || self.exclusions.covered_replaced(&self.history.chain, row)? {
             return Ok(());
         }
         let path = match &self.routine.keys {
@@ -158,7 +162,7 @@ impl<'a> Scan<'a> {
             return Ok(());
         }
 
-        let logged = logged_at(self.node, row.index)?;
+        let logged = logged_at(&self.history.ledger, row.index)?;
         let Some(body) = logged.transaction.as_ref().and_then(|transaction| transaction.file()) else { return Ok(()) };
         let is_harmless = match &body.op {
             // The owner has reviewed it.
@@ -171,14 +175,14 @@ impl<'a> Scan<'a> {
             return Ok(());
         }
 
-        let actors = actors_of(self.node, &mut self.records, &logged)?;
-        let Some(put) = self.node.logged(&row.put)? else { return Ok(()) };
-        let authors = actors_of(self.node, &mut self.records, &put)?;
+        let actors = actors_of(&self.history.chain, &mut self.records, &logged)?;
+        let Some(put) = self.history.chain.logged(&row.put)? else { return Ok(()) };
+        let authors = actors_of(&self.history.chain, &mut self.records, &put)?;
 
         match self.routine.judge(&path, row, &actors, &authors)? {
             Verdict::Routine => Ok(()),
             Verdict::TooEarly => Err(postponed()),
-            Verdict::Loss if self.routine.is_open && age(self.node.runner.now_us(), row.time_us) < SETTLING => {
+            Verdict::Loss if self.routine.is_open && age(self.history.runner.now_us(), row.time_us) < SETTLING => {
                 Err(postponed())
             }
             Verdict::Loss => {
@@ -196,40 +200,42 @@ impl<'a> Scan<'a> {
 
     fn may_be_restore(&self, time_us: u64) -> bool {
         // Restores from before the first scan of a bucket may not be noted.
-        let is_unwatched = self.watch.from.is_none() && UNIX_EPOCH + Duration::from_micros(time_us) < self.node.since;
+        let is_unwatched =
+            self.watch.from.is_none() && UNIX_EPOCH + Duration::from_micros(time_us) < self.history.runner.since();
         is_unwatched || self.watch.restores.iter().any(|times| times.contains(&time_us))
     }
 
     fn loss_of(&self, row: &Replaced) -> Result<Loss> {
-        let written = self.node.logged(&row.put)?.and_then(|put| put.index).unwrap_or_default();
-        let entry = self.past.entry(&self.node.ledger, row.index, &row.path)?;
-        let renamed = entry.filter(|entry| entry.txid != row.put).map(|entry| self.node.logged(&entry.txid));
+        let written = self.history.chain.logged(&row.put)?.and_then(|put| put.index).unwrap_or_default();
+        let entry = self.past.entry(&self.history.ledger, row.index, &row.path)?;
+        let renamed = entry.filter(|entry| entry.txid != row.put).map(|entry| self.history.chain.logged(&entry.txid));
 
         let is_displacement = |time_us: &u64| age(row.time_us, *time_us) <= WINDOW;
         let renamed_us = renamed.transpose()?.flatten().map(|renamed| renamed.time_us).filter(is_displacement);
-        let displaced_us = renamed_us.unwrap_or(logged_at(self.node, row.index)?.time_us);
+        let displaced_us = renamed_us.unwrap_or(logged_at(&self.history.ledger, row.index)?.time_us);
         Ok(Loss { index: row.index, time_us: row.time_us, written, displaced_us })
     }
 
     /// The changes from a position on that the account has made, alone or while a colleague had the file open.
     fn steps_of(&mut self, account: &str, positions: Range<u64>) -> Result<Vec<Step>> {
-        let (node, history) = (self.node, History::Bucket(self.past.bucket()));
+        let history = wizefs_ledger::LogScope::Bucket(self.past.bucket());
         let mut changes: Vec<(Logged, u64)> = Vec::new();
-        let visited = node.ledger.visit_history(&history, Order::OldestFirst, Some(positions.start), &mut |logged| {
-            let Some(logged) = logged else { return flow(true) };
-            let bytes = logged.transaction.as_ref().and_then(|it| it.file()).map(|body| match &body.op {
-                FileOp::Put(put) => put.content.file().map_or(0, |(size, _)| size),
-                _ => 0,
+        let visited =
+            self.history.ledger.visit_history(&history, Order::OldestFirst, Some(positions.start), &mut |logged| {
+                let Some(logged) = logged else { return flow(true) };
+                let bytes = logged.transaction.as_ref().and_then(|it| it.file()).map(|body| match &body.op {
+                    FileOp::Put(put) => put.content.file().map_or(0, |(size, _)| size),
+                    _ => 0,
+                });
+                let is_within = logged.index.is_some_and(|index| index < positions.end);
+                changes.extend(bytes.filter(|_| is_within).map(|bytes| (logged, bytes)));
+                flow(is_within)
             });
-            let is_within = logged.index.is_some_and(|index| index < positions.end);
-            changes.extend(bytes.filter(|_| is_within).map(|bytes| (logged, bytes)));
-            flow(is_within)
-        });
         visited?;
 
         let mut steps: Vec<Step> = Vec::new();
         for (logged, bytes) in changes {
-            let actors = actors_of(node, &mut self.records, &logged)?;
+            let actors = actors_of(&self.history.chain, &mut self.records, &logged)?;
             let has_part = account_of(&actors) == account || actors.chunks(1).any(|one| account_of(one) == account);
             steps.extend(has_part.then_some(Step { time_us: logged.time_us, bytes }));
         }
@@ -238,7 +244,7 @@ impl<'a> Scan<'a> {
 
     /// Find where the losses of [`burst::find`] have begun.
     fn burst_of(&mut self, account: &str, mut lost: Vec<Loss>) -> Result<Burst> {
-        let (ledger, past) = (&self.node.ledger, self.past);
+        let (ledger, past) = (&self.history.ledger, self.past);
         let position_at = |time_us: u64| past.end_at_time(ledger, time_us).map_err(Error::from);
         let before = |position: u64| past.last_before(ledger, position).map_err(Error::from);
 

@@ -1,22 +1,21 @@
 //! Finds the replaced contents that a present file still has. These are not lost.
 
 use super::logged_at;
-use crate::error::Result;
-use crate::name::BucketName;
-use crate::node::Node;
-use crate::node::access::Caller;
-use crate::node::exclusions::Exclusions;
-use crate::node::past::{PastTree, Scope};
-use crate::runner::postponed;
+use crate::access::Caller;
+use crate::exclusions::Exclusions;
+use crate::history::{History, PastTree, Scope};
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use wizefs_api::error::Result;
+use wizefs_api::name::BucketName;
 use wizefs_fs::BucketPath;
 use wizefs_fs::cipher::BucketKeys;
 use wizefs_ledger::{Entry, Past, Replaced, TreePath};
+use wizefs_runner::postponed;
 
 pub(super) struct Survivors<'a> {
-    pub(super) node: &'a Node,
+    pub(super) history: &'a History,
     pub(super) name: &'a BucketName,
     pub(super) keys: Option<Arc<BucketKeys>>,
     pub(super) exclusions: &'a Exclusions,
@@ -25,17 +24,16 @@ pub(super) struct Survivors<'a> {
 impl Survivors<'_> {
     /// The indexes of such rows. An excluded file saves nothing, because it has no versions.
     pub(super) fn among(&self, past: &Past, rows: &[&Replaced], must_stop: &dyn Fn() -> bool) -> Result<HashSet<u64>> {
-        let node = self.node;
         let sizes: HashSet<u64> = rows.iter().map(|row| row.size).collect();
         let mut present: Vec<(TreePath, Entry)> = Vec::new();
-        let visited = node.ledger.entries(&past.bucket(), &mut |path, entry| {
+        let visited = self.history.ledger.entries(&past.bucket(), &mut |path, entry| {
             if entry.hashed().is_some_and(|(size, _)| sizes.contains(&size)) {
                 present.push((path.clone(), entry.clone()));
             }
             ControlFlow::Continue(())
         });
         visited?;
-        let present = self.exclusions.included(node, present)?;
+        let present = self.exclusions.included(&self.history.chain, present)?;
 
         let stored: HashSet<_> = present.iter().filter_map(|(_, entry)| entry.hashed()).collect();
         let mut surviving: HashSet<u64> =
@@ -54,22 +52,25 @@ impl Survivors<'_> {
         present: Vec<(TreePath, Entry)>,
         must_stop: &dyn Fn() -> bool,
     ) -> Result<Vec<u64>> {
-        let node = self.node;
         let Some(last) = rows.last() else { return Ok(Vec::new()) };
-        let at = logged_at(node, last.index)?.txid.to_string();
-        let mut tree =
-            PastTree::stored_at(node, Caller::node(), (self.name, Scope::Saves(&BucketPath::ROOT)), &at, &mut |_| {
-                super::flow(true)
-            })?;
+        let at = logged_at(&self.history.ledger, last.index)?.txid.to_string();
+        let mut tree = PastTree::stored_at(
+            self.history,
+            Caller::node(),
+            (self.name, Scope::Saves(&BucketPath::ROOT)),
+            &at,
+            &mut |_| super::flow(true),
+        )?;
         tree.keys.clone_from(&self.keys);
 
         let hash_of = |end: u64, path: TreePath, entry: Entry| -> Result<Option<blake3::Hash>> {
-            let found = tree.found_at(node, end, path, entry)?;
+            let found = tree.found_at(&self.history.ledger, end, path, entry)?;
             if must_stop() {
                 return Err(postponed());
             }
             // What cannot be read here counts as lost.
-            let content = tree.has_content(node, &found)?.then(|| tree.open(node, &found).ok()).flatten();
+            let content =
+                tree.has_content(self.history, &found)?.then(|| tree.open(self.history, &found).ok()).flatten();
             Ok(content.and_then(|content| Some(blake3::Hasher::new().update_reader(content.reader()).ok()?.finalize())))
         };
 
@@ -81,7 +82,7 @@ impl Survivors<'_> {
 
         let mut surviving: Vec<u64> = Vec::new();
         for row in rows.iter().filter(|row| sizes.contains(&row.size)) {
-            let Some(entry) = past.entry(&node.ledger, row.index, &row.path)? else { continue };
+            let Some(entry) = past.entry(&self.history.ledger, row.index, &row.path)? else { continue };
             if hash_of(row.index, row.path.clone(), entry)?.is_some_and(|hash| hashes.contains(&hash)) {
                 surviving.push(row.index);
             }

@@ -2,9 +2,9 @@
 
 use super::Job;
 use super::compare::Difference;
-use crate::error::Result;
-use crate::node::files::ledger_paths::tree_path;
+use crate::ledger_paths::tree_path;
 use std::collections::HashMap;
+use wizefs_api::error::Result;
 use wizefs_fs::{BucketPath, Metadata};
 use wizefs_ledger::{Entry, TreePath, TxId};
 

@@ -2,10 +2,10 @@
 
 use super::compare::{Difference, Place};
 use super::{Job, is_long_name_folder};
-use crate::error::{Error, Kind, Result};
-use crate::node::access::Action;
-use crate::node::past::PastFound;
-use crate::node::snapshots::Rights;
+use crate::access::Action;
+use crate::buckets::rights::Rights;
+use crate::history::PastFound;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::{BucketPath, FoundKind};
 
 const PRESENT_ACCESS: &str = "the present owner and permissions, because a restore for an account does not change them";
@@ -21,7 +21,7 @@ impl Job<'_> {
     }
 
     fn can_read(&self, wanted: &PastFound) -> Result<bool> {
-        self.then.allows_on(self.node, &self.disk, wanted, Action::Read)
+        self.then.allows_on(self.history, &self.disk, wanted, Action::Read)
     }
 
     /// Refuse to compare the entries of a folder that the caller cannot list, now or in the wanted tree.

@@ -4,20 +4,21 @@
 
 use super::workers::Meter;
 use super::{Job, content_of, is_key_file};
-use crate::error::{Error, Kind, Result};
-use crate::name::bucket_path;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::databases::FROM_SNAPSHOT;
-use crate::node::past::{PastFound, PastTree, is_foreign};
-use crate::node::snapshots::{Rights, RightsAt};
-use crate::parallel::in_parallel;
+use crate::buckets::rights::{Rights, RightsAt};
+use crate::chain::marks::is_foreign;
+use crate::history::databases::FROM_SNAPSHOT;
+use crate::history::{PastFound, PastTree};
+use crate::ledger_paths::tree_path;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::bucket_path;
 use wizefs_fs::manifest::Special;
 use wizefs_fs::{BucketPath, Found, FoundKind, FsError, Metadata, Observed};
 use wizefs_ledger::{Content, Entry};
+use wizefs_runner::parallel::in_parallel;
 
 /// The number of paths that the threads examine together.
 const BATCH: usize = 1024;
@@ -148,14 +149,14 @@ impl Job<'_> {
             }
         } else {
             for (path, entry) in self.entries_in(&self.then, &folder.path, wanted)? {
-                let wanted = self.then.found(self.node, self.then.path_then(tree_path(&path)?), entry)?;
+                let wanted = self.then.found(&self.history.ledger, self.then.path_then(tree_path(&path)?), entry)?;
                 places.entry(path).or_default().wanted = Some(wanted);
             }
         }
         places.retain(|path, _| !is_key_file(&self.then, path));
         // A folder that goes takes them along.
         if self.query.skip_temporary && wanted.is_some() {
-            let documents = self.now.documents(self.node);
+            let documents = self.now.documents(&self.history.ledger);
             for path in places.keys().cloned().collect::<Vec<BucketPath>>() {
                 if documents.is_temporary(&tree_path(&path)?)? {
                     places.remove(&path);
@@ -172,7 +173,7 @@ impl Job<'_> {
         folder: Option<&Entry>,
     ) -> Result<Vec<(BucketPath, Entry)>> {
         let Some(id) = &folder.and_then(Entry::directory_id) else { return Ok(Vec::new()) };
-        let named = tree.past.children(&self.node.ledger, tree.end, id, b"", usize::MAX)?;
+        let named = tree.past.children(&self.history.ledger, tree.end, id, b"", usize::MAX)?;
         let below = |name: &[u8]| path.join(OsStr::from_bytes(name)).map_err(|error| Error::from(FsError::from(error)));
         named.into_iter().map(|(name, entry)| Ok((below(&name)?, entry))).collect()
     }
@@ -260,9 +261,9 @@ impl Job<'_> {
         // In a footprint, each path has its own moment.
         let all = match *end == self.then.end {
             true => &self.rights,
-            false => &RightsAt::sharing(self.node, &self.sources, &self.now.past, *end)?,
+            false => &RightsAt::sharing(&self.history.buckets, &self.sources, &self.now.past, *end)?,
         };
-        it.rights = all.of(self.node, stored_path, entry, it.metadata.as_ref())?;
+        it.rights = all.of(&self.history.buckets, stored_path, entry, it.metadata.as_ref())?;
         if let Some(footprint) = &self.footprint {
             let path = it.path.as_bytes();
             if let Some(present) = it.metadata.as_ref().filter(|_| footprint.with_present_access.contains(path)) {
@@ -273,7 +274,7 @@ impl Job<'_> {
             }
         }
         if entry.is_directory() {
-            it.specials = all.specials_in(self.node, stored_path, entry)?;
+            it.specials = all.specials_in(&self.history.buckets, stored_path, entry)?;
         }
         Ok(())
     }
@@ -281,7 +282,7 @@ impl Job<'_> {
     /// The place of a stored path, at which `wanted` shall be.
     pub(super) fn place(&self, path: &[u8], wanted: Option<PastFound>) -> Result<Place> {
         let path = bucket_path(path)?;
-        let recorded = self.now.entry(self.node, &tree_path(&path)?)?;
+        let recorded = self.now.entry(&self.history.ledger, &tree_path(&path)?)?;
         Ok(Place { found: self.stored.inspect(&path)?, path, wanted, recorded })
     }
 }

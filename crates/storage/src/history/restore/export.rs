@@ -2,26 +2,28 @@
 
 use super::plan::Stored;
 use super::workers::stopped;
-use super::{Restore, content_of, empty_result, is_key_file, is_long_name_folder};
-use super::{access, journals, parents, refuse, unavailable};
-use crate::api::lines::Lines;
-use crate::api::{self, TreeEntry, TreeLine};
-use crate::error::{Error, Kind, Result};
-use crate::name::bucket_path;
-use crate::node::Node;
-use crate::node::exclusions::Exclusions;
-use crate::node::past::content::KEPT_WITH_DAMAGE;
-use crate::node::past::{PastFound, PastTree, join, record};
-use crate::node::snapshots::{self, Rights, RightsAt};
-use crate::node::versions::{Versions, fetching_ahead};
+use super::{
+    Restore, access, content_of, empty_result, is_key_file, is_long_name_folder, journals, parents, refuse, unavailable,
+};
+use crate::buckets::rights::{Rights, RightsAt};
+use crate::buckets::snapshots;
+use crate::buckets::waiting::record;
+use crate::exclusions::Exclusions;
+use crate::history::content::KEPT_WITH_DAMAGE;
+use crate::history::{History, PastFound, PastTree, join};
+use crate::repositories::fetching_ahead;
 use std::collections::{HashMap, HashSet};
 use std::io::Write;
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::lines::Lines;
+use wizefs_api::name::bucket_path;
+use wizefs_api::{self as api, TreeEntry, TreeLine};
 use wizefs_fs::{BucketPath, Metadata, Restoring};
 use wizefs_ledger::Content;
 
 /// The stream of a tree.
-pub(crate) struct Export<'a> {
+pub struct Export<'a> {
     request: &'a Restore<'a>,
     then: PastTree,
     top: PastFound,
@@ -39,9 +41,9 @@ fn send(lines: &mut Lines, line: &TreeLine) -> Result<()> {
     if lines.line(line).is_break() { Err(stopped()) } else { Ok(()) }
 }
 
-fn present_metadata(node: &Node, then: &PastTree, file: &PastFound) -> Result<Option<Metadata>> {
-    let is_present = node.ledger.entry(&then.id, &file.stored_path)?.as_ref() == Some(&file.entry);
-    let Some(bucket) = node.open_bucket(&then.id).filter(|_| is_present) else { return Ok(None) };
+fn present_metadata(history: &History, then: &PastTree, file: &PastFound) -> Result<Option<Metadata>> {
+    let is_present = history.ledger.entry(&then.id, &file.stored_path)?.as_ref() == Some(&file.entry);
+    let Some(bucket) = history.buckets.open_bucket(&then.id).filter(|_| is_present) else { return Ok(None) };
     // Without the file, the rights are found as for any other version.
     let on_disk = Restoring::metadata_in(&bucket.fs()?.stored(), &bucket_path(file.stored_path.as_bytes())?);
     let mtime_ns = file.entry.leaf().map(|leaf| leaf.mtime_ns);
@@ -53,30 +55,34 @@ impl<'a> Export<'a> {
     ///
     /// # Errors
     /// Before the first entry, unless it is forced: [`Kind::NotKept`].
-    pub(crate) fn send(request: &'a Restore<'a>, has_links: bool, lines: &mut Lines) -> Result<()> {
-        let node = request.node;
+    pub fn send(request: &'a Restore<'a>, has_links: bool, lines: &mut Lines) -> Result<()> {
         let then = request.tree(&mut |_| lines.are_read())?;
-        let is_encrypted = node.is_encrypted(&then.id)?;
-        let _protection = Versions::of(node).protect(&then.id);
-        let top = then.with_last_attributes(node, request.path, then.existing(node, request.path)?)?;
-        let position = then.snapshots(node).position(then.end)?;
+        let is_encrypted = request.history.catalog.is_encrypted(&then.id)?;
+        let _protection = request.history.repositories.protect(&then.id);
+        let top = then.with_last_attributes(
+            &request.history.ledger,
+            request.path,
+            then.existing(&request.history.ledger, request.path)?,
+        )?;
+        let position = then.snapshots(&request.history.ledger).position(then.end)?;
         let is_newest = position.snapshot().is_none() && position.after.is_none();
         if is_newest && top.entry.is_directory() {
             // Only the next snapshot has the rights of the newest entries.
-            snapshots::request(node, Some(request.name));
-            record(node, request.name)?;
+            snapshots::request(&request.history.buckets, Some(request.name));
+            record(&request.history.buckets, request.name)?;
         }
 
-        let rights = RightsAt::new(node, &then.past, top.end)?;
+        let rights = RightsAt::new(&request.history.buckets, &then.past, top.end)?;
         let now = PastTree { end: then.past.end(), ..then.clone() };
-        let rights_now = RightsAt::new(node, &now.past, now.end)?;
-        let present = if is_newest && !top.entry.is_directory() { present_metadata(node, &then, &top)? } else { None };
+        let rights_now = RightsAt::new(&request.history.buckets, &now.past, now.end)?;
+        let present =
+            if is_newest && !top.entry.is_directory() { present_metadata(request.history, &then, &top)? } else { None };
         let exclusions = request.exclusions(&then)?;
         let export = Export { request, then, top, present, rights, now, rights_now, exclusions, has_links };
         let (bytes, mut contents) = export.check(lines)?;
         let mut room = 0;
         if request.query.dry_run {
-            room = Versions::of(node).room_from_stores(&export.then.id, export.distinct_files()?)?;
+            room = request.history.repositories.room_from_stores(&export.then.id, export.distinct_files()?)?;
             contents.clear();
         }
         send(
@@ -92,7 +98,7 @@ impl<'a> Export<'a> {
         let mut result = api::Restored { decrypted: is_encrypted, ..empty_result(&export.then, request.query) };
         request.describe_top(&export.then, None, &mut result)?;
 
-        let spools = Versions::of(node).spools(&export.then.id, contents, bytes)?;
+        let spools = request.history.repositories.spools(&export.then.id, contents, bytes)?;
         result.excluded = fetching_ahead(&spools, || export.send_entries(lines, &mut result))?;
         send(lines, &TreeLine::Done(Box::new(result)))
     }
@@ -128,7 +134,7 @@ impl<'a> Export<'a> {
                     result.foreign.extend(found.is_foreign().then(|| path.into()));
                     result.were_open.extend(found.was_open.then(|| path.into()));
                     if found.was_open && result.is_folder {
-                        result.journals.extend(journals::of_uncaptured(request.node, &self.then, path)?);
+                        result.journals.extend(journals::of_uncaptured(&request.history.ledger, &self.then, path)?);
                     }
                 }
                 Err(problem) => result.skipped.push(api::Skipped::new(path, &problem)),
@@ -140,34 +146,37 @@ impl<'a> Export<'a> {
     fn rights_of(&self, found: &PastFound) -> Result<Rights> {
         match &self.present {
             Some(present) => Ok(Rights::as_present(present.clone())),
-            None => Ok(self.rights.of(self.request.node, &found.stored_path, &found.entry, None)?.without_revoked()),
+            None => Ok(self
+                .rights
+                .of(&self.request.history.buckets, &found.stored_path, &found.entry, None)?
+                .without_revoked()),
         }
     }
 
     /// The permission bits of the top entry that would let more accounts in without the folders above it, then or now.
     fn blocked_by_parents(&self) -> Result<u32> {
-        let node = self.request.node;
         let top = self.rights_of(&self.top)?.metadata;
-        let path_now = self.now.documents(node).path_now(self.top.end, &self.top.stored_path)?;
+        let path_now =
+            self.now.documents(&self.request.history.ledger).path_now(self.top.end, &self.top.stored_path)?;
 
-        let then = parents::blocked_above(node, &self.then, &self.rights, self.top.stored_path.clone(), &top)?;
-        Ok(then | parents::blocked_above(node, &self.now, &self.rights_now, path_now, &top)?)
+        let then =
+            parents::blocked_above(self.request.history, &self.then, &self.rights, self.top.stored_path.clone(), &top)?;
+        Ok(then | parents::blocked_above(self.request.history, &self.now, &self.rights_now, path_now, &top)?)
     }
 
     /// Whether the original of a copy has another group or ACL now, or fewer permissions. A new owner comes with many ordinary saves.
     fn is_stricter_now(&self, found: &PastFound, copy: &Metadata) -> Result<bool> {
-        let node = self.request.node;
         if found.end == self.now.end {
             return Ok(false);
         }
 
-        let path = self.now.documents(node).path_now(found.end, &found.stored_path)?;
-        let Some(entry) = self.now.entry(node, &path)? else { return Ok(false) };
+        let path = self.now.documents(&self.request.history.ledger).path_now(found.end, &found.stored_path)?;
+        let Some(entry) = self.now.entry(&self.request.history.ledger, &path)? else { return Ok(false) };
         if entry == found.entry && !path.is_root() {
             return Ok(false);
         }
 
-        let mut present = self.rights_now.of(node, &path, &entry, Some(copy))?.metadata;
+        let mut present = self.rights_now.of(&self.request.history.buckets, &path, &entry, Some(copy))?.metadata;
         present.uid = copy.uid;
         Ok(access::differs(&present, copy))
     }
@@ -175,24 +184,29 @@ impl<'a> Export<'a> {
     /// Call `visit` with each entry and the path that a user knows. A folder comes before what is in it. Returns the number of
     /// excluded entries.
     fn walk(&self, visit: &mut dyn FnMut(&BucketPath, &PastFound) -> Result<()>) -> Result<u64> {
-        let (node, then) = (self.request.node, &self.then);
+        let then = &self.then;
         visit(self.request.path, &self.top)?;
         if !self.top.entry.is_directory() {
             return Ok(0);
         }
         let mut visited = Ok(());
         let mut excluded = 0;
-        let walked = then.past.walk(&node.ledger, then.end, &self.top.stored_path, &mut |path, entry| {
-            visited = bucket_path(path.as_bytes()).and_then(|stored| {
-                let is_excluded = self.exclusions.covered_then_or_now(then.end, path.as_bytes(), entry.is_directory());
-                excluded += u64::from(is_excluded);
-                if is_excluded || is_key_file(then, &stored) {
-                    return Ok(());
-                }
-                visit(&then.asked_path(path), &then.found(node, path.clone(), entry.clone())?)
+        let walked =
+            then.past.walk(&self.request.history.ledger, then.end, &self.top.stored_path, &mut |path, entry| {
+                visited = bucket_path(path.as_bytes()).and_then(|stored| {
+                    let is_excluded =
+                        self.exclusions.covered_then_or_now(then.end, path.as_bytes(), entry.is_directory());
+                    excluded += u64::from(is_excluded);
+                    if is_excluded || is_key_file(then, &stored) {
+                        return Ok(());
+                    }
+                    visit(
+                        &then.asked_path(path),
+                        &then.found(&self.request.history.ledger, path.clone(), entry.clone())?,
+                    )
+                });
+                if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });
-            if visited.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
         walked.map_err(Error::from).and(visited).map(|()| excluded)
     }
 
@@ -202,7 +216,7 @@ impl<'a> Export<'a> {
         let mut contents: Vec<Stored> = Vec::new();
         self.walk(&mut |path, found| {
             if !self.request.query.force {
-                let problem = unavailable(self.request.node, &self.then, found)?;
+                let problem = unavailable(self.request.history, &self.then, found)?;
                 problems.extend(problem.map(|problem| (format!("{}/{path}", self.then.name), problem)));
             }
             bytes = bytes.saturating_add(self.then.size_of(&found.entry));
@@ -224,9 +238,9 @@ impl<'a> Export<'a> {
 
     /// The inner error says why this entry is left out.
     fn send_entry(&self, entry: TreeEntry, found: &PastFound, lines: &mut Lines) -> Result<Result<(), Error>> {
-        let (node, query) = (self.request.node, self.request.query);
+        let query = self.request.query;
         if query.force
-            && let Some(problem) = unavailable(node, &self.then, found)?
+            && let Some(problem) = unavailable(self.request.history, &self.then, found)?
         {
             return Ok(Err(problem));
         }
@@ -235,7 +249,7 @@ impl<'a> Export<'a> {
         if !has_bytes {
             return Ok(Ok(()));
         }
-        let content = self.then.open(node, found);
+        let content = self.then.open(self.request.history, found);
         let mut pieces = content.map(|content| content.correcting().all());
         loop {
             match pieces.as_mut().map_err(|error| error.clone()).and_then(|it| it.next_piece().map_err(Error::from)) {
@@ -258,7 +272,9 @@ impl<'a> Export<'a> {
         if !self.has_links {
             return Ok(());
         }
-        for (special, rights) in self.rights.specials_in(self.request.node, &folder.stored_path, &folder.entry)? {
+        for (special, rights) in
+            self.rights.specials_in(&self.request.history.buckets, &folder.stored_path, &folder.entry)?
+        {
             let path = self.then.asked_path(&join(&folder.stored_path, &special.name)?);
             let special = Some((special.file_type, special.device));
             let entry = TreeEntry { kind: api::TreeKind::Special, special, ..self.describe(&path, folder, rights) };

@@ -7,33 +7,33 @@ mod undo;
 pub(super) use deleted::Selection;
 
 use super::content_of;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
-use crate::node::past::databases::{Fit, database_of, journals_of};
-use crate::node::past::{PastFound, PastTree};
-use crate::who::Records;
+use crate::chain::attribution::Records;
+use crate::history::History;
+use crate::history::databases::{Fit, database_of, journals_of};
+use crate::history::{PastFound, PastTree};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::BucketPath;
-use wizefs_ledger::{Entry, FileOp, History, Logged, Order, Put, TreePath};
+use wizefs_ledger::{Entry, FileOp, Ledger, LogScope, Logged, Order, Put, TreePath};
 
 /// All paths are the stored ones.
 #[derive(Default)]
-pub(super) struct Footprint {
+pub(crate) struct Footprint {
     /// What each path should have, with the folders above them.
-    pub(super) wanted: BTreeMap<Vec<u8>, Option<PastFound>>,
+    pub(crate) wanted: BTreeMap<Vec<u8>, Option<PastFound>>,
     /// The paths that stay, because others have changed them since.
-    pub(super) of_others: BTreeSet<Vec<u8>>,
+    pub(crate) of_others: BTreeSet<Vec<u8>>,
     /// The deleted files that stay away, because their folder is not the one that has its path today.
-    pub(super) of_namesakes: Vec<TreePath>,
+    pub(crate) of_namesakes: Vec<TreePath>,
     /// The new names of the deleted files whose own are in use, decrypted.
-    pub(super) beside: Vec<BucketPath>,
+    pub(crate) beside: Vec<BucketPath>,
     /// The paths whose owners and permissions stay, because others have set them since.
-    pub(super) with_present_access: BTreeSet<Vec<u8>>,
+    pub(crate) with_present_access: BTreeSet<Vec<u8>>,
     /// The databases and journals that come from a snapshot, because their last versions may not fit together.
-    pub(super) from_snapshot: BTreeSet<Vec<u8>>,
+    pub(crate) from_snapshot: BTreeSet<Vec<u8>>,
     /// The journals for which there is no such snapshot, by their decrypted paths.
-    pub(super) unfit_journals: Vec<BucketPath>,
+    pub(crate) unfit_journals: Vec<BucketPath>,
 }
 
 fn path_of(bytes: &[u8]) -> Result<TreePath> {
@@ -47,13 +47,13 @@ fn moved(path: &[u8], from: &TreePath, to: &TreePath) -> Vec<u8> {
 
 impl Footprint {
     /// The changes of an account between two moments. Commas separate several accounts.
-    pub(super) fn of(node: &Node, account: &str, then: &PastTree, now: &PastTree) -> Result<Footprint> {
-        let names = node.attribution.recorded_names(account);
-        let mut replay = Replay::new(node, names, now, Footprint::default());
+    pub(super) fn of(history: &History, account: &str, then: &PastTree, now: &PastTree) -> Result<Footprint> {
+        let names = history.chain.attribution.recorded_names(account);
+        let mut replay = Replay::new(history, names, now, Footprint::default());
         let mut result = Ok(());
 
-        let visited = now.ledger(node).visit_history(
-            &History::Bucket(now.id),
+        let visited = now.ledger(&history.ledger).visit_history(
+            &LogScope::Bucket(now.id),
             Order::OldestFirst,
             Some(then.end),
             &mut |logged| {
@@ -70,13 +70,13 @@ impl Footprint {
             return Err(error.hint(format!("wizefs log {} shows the accounts", now.name)));
         }
         replay.spare_moved()?;
-        replay.found.align_databases(node, now)?;
+        replay.found.align_databases(&history.ledger, now)?;
         replay.add_folders()?;
         Ok(replay.found)
     }
 
     /// Take each wanted database and its journals from one moment.
-    fn align_databases(&mut self, node: &Node, now: &PastTree) -> Result<()> {
+    fn align_databases(&mut self, ledger: &Ledger, now: &PastTree) -> Result<()> {
         let mut journals: Vec<(BucketPath, u64)> = Vec::new();
         for (path, wanted) in &self.wanted {
             let path = now.opened_path(&path_of(path)?);
@@ -90,14 +90,14 @@ impl Footprint {
             let Some(Some(wanted)) = self.wanted.get(now.stored_path(&database)?.as_bytes()) else { continue };
             let former = now.opened_path(&wanted.stored_path);
 
-            match now.fit_of(node, &former, end.min(wanted.end))? {
+            match now.fit_of(ledger, &former, end.min(wanted.end))? {
                 Fit::Yes => {}
                 Fit::Unknown => self.unfit_journals.push(journal),
                 Fit::Earlier(snapshot) => {
                     let pairs = journals_of(&database).zip(journals_of(&former));
                     for (path, former) in pairs.chain([(database.clone(), former.clone())]) {
                         let key = now.stored_path(&path)?.as_bytes().to_vec();
-                        let earlier = now.file_at(node, &former, snapshot.index + 1)?;
+                        let earlier = now.file_at(ledger, &former, snapshot.index + 1)?;
                         if earlier.is_some() || self.wanted.contains_key(&key) {
                             self.from_snapshot.insert(key.clone());
                             self.wanted.insert(key, earlier);
@@ -123,7 +123,7 @@ impl Footprint {
 
 /// Reads the history, oldest first.
 struct Replay<'a> {
-    node: &'a Node,
+    history: &'a History,
     /// The names under which the account is recorded.
     names: Vec<String>,
     now: &'a PastTree,
@@ -138,9 +138,9 @@ struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    fn new(node: &'a Node, names: Vec<String>, now: &'a PastTree, found: Footprint) -> Replay<'a> {
+    fn new(history: &'a History, names: Vec<String>, now: &'a PastTree, found: Footprint) -> Replay<'a> {
         Replay {
-            node,
+            history,
             names,
             now,
             records: Records::default(),
@@ -156,7 +156,7 @@ impl<'a> Replay<'a> {
         let (Some(body), Some(index)) = (body, logged.index.filter(|index| *index < self.now.end)) else {
             return Ok(());
         };
-        let record = self.records.of(&self.node.attribution, logged)?;
+        let record = self.records.of(&self.history.ledger, logged)?;
         let accounts: Vec<String> =
             record.iter().flat_map(|record| &record.by).filter_map(|actor| actor.account()).collect();
 
@@ -212,7 +212,7 @@ impl<'a> Replay<'a> {
     fn before(&self, path: &[u8], index: u64) -> Result<Option<PastFound>> {
         let path = path_of(path)?;
         let tree = PastTree { end: index, ..self.now.clone() };
-        tree.entry(self.node, &path)?.map(|entry| tree.found(self.node, path, entry)).transpose()
+        tree.entry(&self.history.ledger, &path)?.map(|entry| tree.found(&self.history.ledger, path, entry)).transpose()
     }
 
     /// Remember what a path had before the account first changed it.
@@ -228,7 +228,7 @@ impl<'a> Replay<'a> {
 
     fn touch_tree(&mut self, from: &TreePath, to: &TreePath, index: u64) -> Result<()> {
         let mut paths = vec![from.clone()];
-        let walked = self.now.past.walk(&self.node.ledger, index, from, &mut |path, _| {
+        let walked = self.now.past.walk(&self.history.ledger, index, from, &mut |path, _| {
             paths.push(path.clone());
             ControlFlow::Continue(())
         });
@@ -280,7 +280,7 @@ impl<'a> Replay<'a> {
 
     /// A document that the account has moved stays where it is, if it cannot go back.
     fn spare_moved(&mut self) -> Result<()> {
-        let (ledger, past) = (&self.node.ledger, &self.now.past);
+        let (ledger, past) = (&self.history.ledger, &self.now.past);
         while let Some(file) = self.displaced.pop() {
             if let Some(document) = past.document(ledger, file.end, &file.stored_path)?
                 && let Some(path) = past.document_path(ledger, self.now.end, document)?
@@ -330,7 +330,7 @@ impl<'a> Replay<'a> {
         }
 
         for folder in gone {
-            for (path, found) in self.now.deleted_folders(self.node, &folder)? {
+            for (path, found) in self.now.deleted_folders(&self.history.ledger, &folder)? {
                 self.found.wanted.entry(path.as_bytes().to_vec()).or_insert(Some(found));
             }
         }
@@ -352,7 +352,7 @@ impl<'a> Replay<'a> {
 
             let is_folder = |found: &PastFound| found.entry.is_directory();
             if needed.contains(&bytes) && !wanted.as_ref().is_some_and(is_folder) {
-                wanted = Some(self.now.last_folder(self.node, path.clone())?);
+                wanted = Some(self.now.last_folder(&self.history.ledger, path.clone())?);
             }
             if let Some((folder, _)) = path.split() {
                 left.insert(folder.as_bytes().to_vec());
@@ -366,7 +366,7 @@ impl<'a> Replay<'a> {
     /// Whether this is a folder with an entry that the account has not changed.
     fn is_occupied(&self, path: &TreePath, present: Option<&PastFound>) -> Result<bool> {
         let Some(id) = present.map(|found| &found.entry).and_then(Entry::directory_id) else { return Ok(false) };
-        let children = self.now.past.children(&self.node.ledger, self.now.end, &id, b"", usize::MAX)?;
+        let children = self.now.past.children(&self.history.ledger, self.now.end, &id, b"", usize::MAX)?;
         Ok(children.iter().any(|(name, _)| !self.found.wanted.contains_key(&[path.as_bytes(), b"/", name].concat())))
     }
 }

@@ -1,29 +1,29 @@
 //! Finds the moment of a restore. Without one, a file gets what its path had before, and a deleted folder its last whole state.
 
 use super::Restore;
-use crate::api::Beginning;
-use crate::error::{Error, Kind, Result};
-use crate::name::pasted;
-use crate::node::past::file_versions::{Version, visit_versions};
-use crate::node::past::former_name::Follow;
-use crate::node::past::moment::Progress;
-use crate::node::past::{Asked, PastTree, Scope};
-use crate::node::versions::unwatched;
-use crate::when::When;
+use crate::history::file_versions::{Version, visit_versions};
+use crate::history::former_name::Follow;
+use crate::history::moment::Progress;
+use crate::history::{Asked, PastTree, Scope};
+use crate::repositories::unwatched;
 use std::ops::ControlFlow;
+use wizefs_api::Beginning;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
+use wizefs_api::when::When;
 use wizefs_ledger::Content;
 
 impl Restore<'_> {
     /// The bucket at the moment of the request.
     pub(super) fn tree(&self, progress: &mut Progress<'_>) -> Result<PastTree> {
-        let Restore { node, caller, name, path, query, .. } = *self;
+        let Restore { history, caller, name, path, query, .. } = *self;
         let saves = (name, Scope::Saves(path));
         if let Some(mark) = query.undo {
-            return PastTree::at(node, caller, saves, &Beginning::of(mark).when().to_string(), progress);
+            return PastTree::at(history, caller, saves, &Beginning::of(mark).when().to_string(), progress);
         }
         if query.deleted {
-            return PastTree::stored_since(node, caller, saves, query.at.as_deref().unwrap_or("now"), progress)?
-                .unlocked(node);
+            return PastTree::stored_since(history, caller, saves, query.at.as_deref().unwrap_or("now"), progress)?
+                .unlocked(&history.buckets);
         }
 
         let (when, asked) = match &query.at {
@@ -32,20 +32,20 @@ impl Restore<'_> {
             None => (self.default_moment(progress)?, Asked::LastState),
         };
         if query.by.is_some() {
-            return PastTree::at(node, caller, saves, &when, progress);
+            return PastTree::at(history, caller, saves, &when, progress);
         }
         let follow = if query.follow { Follow::Always } else { Follow::IfMissing };
-        PastTree::for_restore(node, caller, (name, path), (&when, asked), follow, progress)
+        PastTree::for_restore(history, caller, (name, path), (&when, asked), follow, progress)
     }
 
     fn tree_at(&self, when: &str) -> Result<PastTree> {
-        PastTree::at(self.node, self.caller, (self.name, Scope::Saves(self.path)), when, &mut unwatched)
+        PastTree::at(self.history, self.caller, (self.name, Scope::Saves(self.path)), when, &mut unwatched)
     }
 
     fn default_moment(&self, progress: &mut Progress<'_>) -> Result<String> {
         // The versions of a deleted bucket need no present tree.
-        if let Ok(now) = PastTree::at(self.node, self.caller, (self.name, Scope::Saves(self.path)), "now", progress)
-            && let Some((_, first)) = now.first_removal_in(self.node, &now.stored_path(self.path)?)?
+        if let Ok(now) = PastTree::at(self.history, self.caller, (self.name, Scope::Saves(self.path)), "now", progress)
+            && let Some((_, first)) = now.first_removal_in(&self.history.ledger, &now.stored_path(self.path)?)?
         {
             return Ok(When::Before(first.to_string()).to_string());
         }
@@ -54,7 +54,7 @@ impl Restore<'_> {
         let put = logged.txid.to_string();
         let Some(left_at) = left_at else { return Ok(put) };
         // It may have been saved in another folder, which then took the place of this one.
-        let found = self.tree_at(&put)?.find(self.node, self.path)?;
+        let found = self.tree_at(&put)?.find(&self.history.ledger, self.path)?;
         let is_found = found.is_some_and(|found| found.entry.content_txid() == logged.txid);
         Ok(if is_found { put } else { When::Before(left_at.to_string()).to_string() })
     }
@@ -62,7 +62,7 @@ impl Restore<'_> {
     fn last_other_version(&self) -> Result<Version> {
         let stored_path = || self.tree_at("now")?.stored_path(self.path);
         let (mut present, mut other) = (None, None);
-        let listed = visit_versions(self.node, self.caller, (self.name, self.path), true, &mut |version| {
+        let listed = visit_versions(self.history, self.caller, (self.name, self.path), true, &mut |version| {
             if version.is_present && self.is_on_disk(&version.put.content)? {
                 present = Some(version.put.content);
             } else if present.as_ref() != Some(&version.put.content) {
@@ -92,7 +92,7 @@ impl Restore<'_> {
 
     /// Whether the file has its recorded content. If not, that is the one to bring back.
     fn is_on_disk(&self, recorded: &Content) -> Result<bool> {
-        let bucket = self.node.bucket(self.name)?;
+        let bucket = self.history.buckets.bucket(self.name)?;
         let fs = bucket.fs()?;
         Ok(match recorded {
             Content::File { hashes: None, .. } => true,

@@ -3,11 +3,11 @@
 use super::Job;
 use super::parents::NARROWED;
 use super::steps::{Step, Steps};
-use crate::error::Result;
-use crate::name::bucket_path;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::PastFound;
+use crate::history::PastFound;
+use crate::ledger_paths::tree_path;
 use std::collections::HashMap;
+use wizefs_api::error::Result;
+use wizefs_api::name::bucket_path;
 use wizefs_fs::Observed;
 use wizefs_ledger::TreePath;
 
@@ -62,14 +62,14 @@ impl Job<'_> {
     }
 
     pub(super) fn document(&self, end: u64, path: &TreePath) -> Result<Option<u64>> {
-        Ok(self.now.past.document(&self.node.ledger, end, path)?)
+        Ok(self.now.past.document(&self.history.ledger, end, path)?)
     }
 
     /// The file that a step writes, if its name is free.
     fn arriving<'s>(&self, step: &'s Step) -> Result<Option<&'s PastFound>> {
         // If the path cannot be inspected, the ordinary step runs and reports the error.
         let is_free = self.stored.inspect(step.path()).is_ok_and(|found| found.is_none())
-            && self.now.entry(self.node, &tree_path(step.path())?)?.is_none();
+            && self.now.entry(&self.history.ledger, &tree_path(step.path())?)?.is_none();
         Ok(step.leaf().filter(|_| is_free))
     }
 

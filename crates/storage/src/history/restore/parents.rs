@@ -2,14 +2,13 @@
 
 use super::Job;
 use super::compare::Difference;
-use crate::error::Result;
-use crate::name::bucket_path;
-use crate::node::Node;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::{PastFound, PastTree};
-use crate::node::snapshots::{RightsAt, blocked_by};
+use crate::buckets::rights::{RightsAt, blocked_by};
+use crate::history::{History, PastFound, PastTree};
+use crate::ledger_paths::tree_path;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry as Slot;
+use wizefs_api::error::Result;
+use wizefs_api::name::bucket_path;
 use wizefs_fs::{BucketPath, Metadata};
 use wizefs_ledger::{Entry, TreePath, TxId};
 
@@ -34,7 +33,7 @@ fn blocked_without(folder: &Metadata, entry: &Metadata, is_top: bool) -> u32 {
 
 /// The permission bits of `copy` that would admit more accounts without the folders above `path`.
 pub(super) fn blocked_above(
-    node: &Node,
+    history: &History,
     tree: &PastTree,
     rights: &RightsAt,
     mut path: TreePath,
@@ -42,8 +41,8 @@ pub(super) fn blocked_above(
 ) -> Result<u32> {
     let mut blocked = 0;
     while let Some((parent, _)) = path.split() {
-        if let Some(entry) = tree.entry(node, &parent)?.filter(Entry::is_directory) {
-            let folder = rights.of(node, &parent, &entry, None)?.without_revoked().metadata;
+        if let Some(entry) = tree.entry(&history.ledger, &parent)?.filter(Entry::is_directory) {
+            let folder = rights.of(&history.buckets, &parent, &entry, None)?.without_revoked().metadata;
             blocked |= blocked_without(&folder, copy, parent.is_root());
         }
         path = parent;
@@ -97,8 +96,10 @@ impl Job<'_> {
         written: &Written,
         former_folders: &mut HashMap<TxId, Metadata>,
     ) -> Result<u32> {
-        let (node, past) = (self.node, &self.now.past);
-        let Some((end, former_path)) = self.now.documents(node).before_trash(wanted.end, &wanted.stored_path)? else {
+        let past = &self.now.past;
+        let Some((end, former_path)) =
+            self.now.documents(&self.history.ledger).before_trash(wanted.end, &wanted.stored_path)?
+        else {
             return Ok(0);
         };
 
@@ -106,7 +107,7 @@ impl Job<'_> {
         for path in parents_of(&it.path) {
             let txid = match written.get(&path) {
                 Some(folder) => Some(folder.txid),
-                None => self.now.entry(node, &tree_path(&path)?)?.map(|entry| entry.txid),
+                None => self.now.entry(&self.history.ledger, &tree_path(&path)?)?.map(|entry| entry.txid),
             };
             parents.push((path, txid));
         }
@@ -114,7 +115,7 @@ impl Job<'_> {
         let mut blocked = 0;
         for path in parents_of(&bucket_path(former_path.as_bytes())?).filter(|path| !path.is_root()) {
             let path = tree_path(&path)?;
-            let Some(former) = past.entry(&node.ledger, end, &path)? else { break };
+            let Some(former) = past.entry(&self.history.ledger, end, &path)? else { break };
             match parents.iter().find(|(_, txid)| *txid == Some(former.txid)) {
                 // It has come back too, and was narrowed if that was needed.
                 Some((same, _)) if written.get(same).is_some_and(|folder| folder.is_new) => break,
@@ -132,8 +133,8 @@ impl Job<'_> {
             let folder = match former_folders.entry(former.txid) {
                 Slot::Occupied(known) => known.into_mut(),
                 Slot::Vacant(slot) => {
-                    let rights = RightsAt::sharing(node, &self.sources, past, end)?;
-                    slot.insert(rights.of(node, &path, &former, present.first())?.metadata)
+                    let rights = RightsAt::sharing(&self.history.buckets, &self.sources, past, end)?;
+                    slot.insert(rights.of(&self.history.buckets, &path, &former, present.first())?.metadata)
                 }
             };
             if !present.iter().any(|successor| is_as_private(successor, folder)) {

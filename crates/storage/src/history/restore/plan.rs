@@ -6,20 +6,19 @@ use super::links::{Links, Sharing};
 use super::steps::{Step, Steps, What};
 use super::workers::Meter;
 use super::{Job, content_of, is_long_name_folder, journals, unavailable};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::is_below;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::{PastFound, is_foreign, is_unhashed};
-use crate::node::snapshots::Rights;
-use crate::node::versions::Versions;
-use crate::parallel::in_parallel;
+use crate::buckets::rights::Rights;
+use crate::chain::marks::is_foreign;
+use crate::history::{PastFound, is_unhashed};
+use crate::ledger_paths::tree_path;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
-use wizefs_fs::FsError;
-use wizefs_fs::{BucketPath, FoundKind, Observed};
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::is_below;
+use wizefs_fs::{BucketPath, FoundKind, FsError, Observed};
 use wizefs_ledger::Entry;
+use wizefs_runner::parallel::in_parallel;
 
 /// The size and the BLAKE3 of a stored content.
 pub(super) type Stored = (u64, [u8; 32]);
@@ -210,7 +209,7 @@ impl Planner<'_> {
         self.plan.newer += 1;
 
         let path = self.job.opened(&it.path);
-        if present.found().size > 0 && journals::is_of_restored(self.job.node, &self.job.then, &path)? {
+        if present.found().size > 0 && journals::is_of_restored(&self.job.history.ledger, &self.job.then, &path)? {
             self.plan.journals.push((&path).into());
         }
         Ok(())
@@ -291,7 +290,11 @@ impl Planner<'_> {
         }
         self.plan.were_foreign.extend(was_foreign.then(|| path.clone()));
         if was_open {
-            self.plan.journals.extend(journals::of_uncaptured(self.job.node, &self.job.then, &self.job.opened(&path))?);
+            self.plan.journals.extend(journals::of_uncaptured(
+                &self.job.history.ledger,
+                &self.job.then,
+                &self.job.opened(&path),
+            )?);
             self.plan.were_open.push(path);
         }
         Ok(())
@@ -301,7 +304,8 @@ impl Planner<'_> {
     fn is_still_unhashed(&self, it: &Difference) -> Result<bool> {
         let (Some(recorded), Some(file)) = (&it.recorded, &it.present) else { return Ok(false) };
         let has_its_size = content_of(recorded).and_then(|content| content.file()) == Some((file.found().size, None));
-        Ok(has_its_size && self.job.then.entry(self.job.node, &tree_path(&it.path)?)?.as_ref() == Some(recorded))
+        Ok(has_its_size
+            && self.job.then.entry(&self.job.history.ledger, &tree_path(&it.path)?)?.as_ref() == Some(recorded))
     }
 
     fn add_content(&mut self, it: Difference, wanted: PastFound, sharing: Sharing) -> Result<()> {
@@ -316,7 +320,7 @@ impl Planner<'_> {
             self.plan.steps.put.push(Step::write(it.path, What::Metadata, it.rights, it.present));
             return Ok(());
         }
-        if let Some(problem) = unavailable(self.job.node, &self.job.then, &wanted)? {
+        if let Some(problem) = unavailable(self.job.history, &self.job.then, &wanted)? {
             return Err(problem);
         }
         if !matches!(sharing, Sharing::LinkTo(..)) {
@@ -357,7 +361,7 @@ impl Planner<'_> {
         if file.is_written() {
             return Err(Error::new(Kind::Busy, "it is being written"));
         }
-        let newest = self.job.node.ledger.entry(&self.job.now.id, &tree_path(path)?)?;
+        let newest = self.job.history.ledger.entry(&self.job.now.id, &tree_path(path)?)?;
         if newest.map(|entry| entry.txid) != recorded.map(|entry| entry.txid) {
             return Err(Error::new(Kind::Busy, "another program has just changed it"));
         }
@@ -400,13 +404,13 @@ impl Planner<'_> {
 
     /// Whether the unrecorded bytes at a path can become a foreign version.
     fn can_keep(&self, it: &Difference) -> bool {
-        let Job { node, now, stored, may_keep, .. } = self.job;
+        let Job { history, now, stored, may_keep, .. } = self.job;
         let is_stray = now.keys.is_some() && it.recorded.is_none();
-        if !may_keep || is_stray || Versions::of(node).mode(&now.id) != api::VersionsMode::On {
+        if !may_keep || is_stray || history.repositories.mode(&now.id) != api::VersionsMode::On {
             return false;
         }
 
-        let Some(packs) = Versions::of(node).packs(&now.id) else { return false };
+        let Some(packs) = history.repositories.packs(&now.id) else { return false };
         // What cannot be read cannot be kept.
         it.kind() == Some(FoundKind::Symlink)
             || stored.open_file(&it.path).and_then(|file| packs.has_room_for_found(&file)).unwrap_or(false)
@@ -414,20 +418,25 @@ impl Planner<'_> {
 
     /// Read the replaced contents from the packs, because their index may point to damage.
     fn check_replaced(&mut self, meter: &Meter) -> Result<()> {
-        let (versions, id) = (Versions::of(self.job.node), &self.job.now.id);
+        let id = &self.job.now.id;
         let is_lacking = |content: Stored| {
-            let read = || versions.open(id, content.0, &content.1)?.check().map_err(Error::from);
-            let read = meter.check().and_then(|()| if versions.is_in_store(id, content) { Ok(()) } else { read() });
+            let read = || self.job.history.repositories.open(id, content.0, &content.1)?.check().map_err(Error::from);
+            let read = meter
+                .check()
+                .and_then(|()| if self.job.history.repositories.is_in_store(id, content) { Ok(()) } else { read() });
             meter.add(0, content.0);
             read.is_err().then_some(content)
         };
         let lacking_of = |contents| in_parallel(contents, is_lacking).into_iter().flatten().collect::<Vec<_>>();
         let mut lacking: Vec<_> = self.replaced.keys().copied().collect();
         let mut why = "its present bytes would be gone, because this bucket keeps no replaced contents";
-        if versions.mode(id) == api::VersionsMode::On {
+        if self.job.history.repositories.mode(id) == api::VersionsMode::On {
             lacking = lacking_of(lacking);
             let will_be_kept = |content: &Stored| {
-                let keep = |path| meter.check().is_ok() && versions.keep_file(id, (&self.job.stored, path), *content);
+                let keep = |path| {
+                    meter.check().is_ok()
+                        && self.job.history.repositories.keep_file(id, (&self.job.stored, path), *content)
+                };
                 self.replaced[content].iter().any(keep)
             };
             lacking.retain(|content| !will_be_kept(content));
@@ -449,7 +458,7 @@ impl Planner<'_> {
                 && let Some(content) = wanted.entry.hashed()
                 && lacking.binary_search(&content).is_ok()
             {
-                sources.insert(content.1, self.job.then.open_stored(self.job.node, wanted)?);
+                sources.insert(content.1, self.job.then.open_stored(self.job.history, wanted)?);
                 only_copies.extend(self.replaced[&content].first().cloned());
             }
         }

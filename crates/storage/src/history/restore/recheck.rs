@@ -1,23 +1,23 @@
 //! Finds what other programs have changed during a restore. The steps notice that only for their own paths, and only once.
 
 use super::{Job, content_of};
-use crate::api::{self, DiffChange};
-use crate::error::{Error, Kind, Result};
-use crate::name::{bucket_path, is_below};
-use crate::node::past::{Diff, PastFound, PastTree};
-use crate::parallel::in_parallel;
+use crate::history::{Diff, PastFound, PastTree};
 use std::ops::ControlFlow;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{bucket_path, is_below};
+use wizefs_api::{self as api, DiffChange};
 use wizefs_fs::BucketPath;
+use wizefs_runner::parallel::in_parallel;
 
 impl Job<'_> {
     /// Add to `result` each path below `top` that was changed since the restore began, and is not as it should be in `after`.
     pub(super) fn recheck(&self, top: &BucketPath, after: &PastTree, result: &mut api::Restored) -> Result<()> {
-        let diff = match Diff::of(self.now.clone(), after.clone(), self.node, top) {
+        let diff = match Diff::of(self.now.clone(), after.clone(), self.history, top) {
             Err(error) if error.kind == Kind::FileMissing => return Ok(()),
             diff => diff?,
         };
         let mut changed = Vec::new();
-        diff.run(self.node, &mut |line| {
+        diff.run(self.history, &mut |line| {
             if let Some(line) = line {
                 let from = api::WirePath { path: line.from, path_b64: line.from_b64 };
                 changed.extend(from.path.is_some().then_some((from, false)));
@@ -33,7 +33,7 @@ impl Job<'_> {
                 return Ok(None);
             }
             let Some(wanted) = self.wanted_at(&path)? else { return Ok(None) };
-            let differs = content(&wanted) != content(&after.find(self.node, &path)?);
+            let differs = content(&wanted) != content(&after.find(&self.history.ledger, &path)?);
             Ok(differs.then_some((path, is_new, wanted.is_some())))
         };
         for compared in in_parallel(changed, compare) {

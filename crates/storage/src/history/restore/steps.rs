@@ -2,20 +2,20 @@
 
 use super::workers::Meter;
 use super::{Job, content_of, is_long_name_folder};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::node::chain::marks::Marks;
-use crate::node::files::ledger_paths::tree_path;
-use crate::node::past::PastFound;
-use crate::node::snapshots::Rights;
-use crate::node::versions::{Versions, fetching_ahead};
-use crate::parallel::in_parallel;
+use crate::buckets::rights::Rights;
+use crate::chain::marks::Marks;
+use crate::history::PastFound;
+use crate::ledger_paths::tree_path;
+use crate::repositories::fetching_ahead;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, Read};
 use std::sync::OnceLock;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::manifest::Special;
 use wizefs_fs::{Applied, BucketPath, FoundKind, FsError, Mark, Observed, Replacing, Source, Verified};
 use wizefs_ledger::Content;
+use wizefs_runner::parallel::in_parallel;
 
 /// One change, at stored paths.
 pub(super) enum Step {
@@ -186,7 +186,7 @@ impl Job<'_> {
         let contents = steps.put.iter().filter_map(|step| step.leaf()?.entry.hashed());
         let is_new = |step: &&Step| matches!(step, Step::Write(write) if write.present.is_none());
         let new_files: u64 = steps.put.iter().filter(is_new).map(Step::bytes).sum();
-        let spools = Versions::of(self.node).spools(&self.then.id, contents, new_files)?;
+        let spools = self.history.repositories.spools(&self.then.id, contents, new_files)?;
 
         let mut outcomes: Vec<Result<Applied>> = steps.of_names().map(take).collect();
         outcomes.extend(fetching_ahead(&spools, || in_parallel(steps.put.iter().collect(), take)));
@@ -248,7 +248,7 @@ impl Job<'_> {
         }
         let mut mark = Mark::None;
         if let What::Leaf(wanted) = what {
-            let marks = Marks::of(&self.node.ledger, &self.then.id);
+            let marks = Marks::of(&self.history.ledger, &self.then.id);
             marks.note_origin(&wanted.entry, &tree_path(path)?)?;
             mark = marks.mark(&wanted.entry)?;
         }
@@ -275,12 +275,12 @@ impl Job<'_> {
                 meter.add(0, size);
                 return Ok(applied);
             }
-            self.protection.make_room(Versions::of(self.node), size)?;
+            self.protection.make_room(&self.history.versions, size)?;
         }
 
         let source = match wanted.entry.hashed().and_then(|(_, blake3)| steps.sources.get(&blake3)) {
             Some(source) => source.clone(),
-            None => self.then.open_stored(self.node, wanted)?,
+            None => self.then.open_stored(self.history, wanted)?,
         };
         let mut content = Metered { content: source.reader(), meter, failure: None };
         let written = write(Source::Bytes(&mut content));

@@ -1,14 +1,15 @@
 //! The threads of a restore, how far they are, and how they are stopped.
 
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::node::Node;
 use std::ops::ControlFlow;
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::mpsc::RecvTimeoutError;
+use std::sync::mpsc::channel;
 use std::time::Duration;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
 use wizefs_fs::Actors;
+use wizefs_runner::Runner;
 
 /// The time between two reports of progress.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -24,7 +25,7 @@ pub(super) struct Meter {
 impl Meter {
     /// Do `work` on another thread, and report its progress on this one. It is stopped if `report` breaks, or the node stops.
     pub(super) fn watch<T: Send>(
-        node: &Node,
+        runner: &Runner,
         report: &mut dyn FnMut(api::Progress) -> ControlFlow<()>,
         work: impl FnOnce(&Meter) -> T + Send,
     ) -> T {
@@ -37,7 +38,7 @@ impl Meter {
             }));
             while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 let (files, bytes) = (meter.files.load(Ordering::Relaxed), meter.bytes.load(Ordering::Relaxed));
-                if report(api::Progress { files, bytes }).is_break() || node.is_stopping() {
+                if report(api::Progress { files, bytes }).is_break() || runner.is_stopping() {
                     meter.stop();
                 }
             }

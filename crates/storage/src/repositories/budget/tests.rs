@@ -1,9 +1,9 @@
 //! Years of history, in memory. No content shares a byte with another, which is the worst case.
 
-use super::super::order::{Life, Version, rank};
 use super::*;
-use crate::clock::{DAY, HOUR};
+use crate::repositories::order::{Life, Version, rank};
 use std::time::Duration;
+use wizefs_api::clock::{DAY, HOUR};
 
 const KIB: u64 = 1 << 10;
 const MIB: u64 = 1 << 20;
@@ -43,7 +43,7 @@ impl Old {
             life,
             age: HOUR * (now - self.replaced),
             is_deleted,
-            backup: super::super::order::Backup::None,
+            backup: crate::repositories::order::Backup::None,
         }
     }
 }

@@ -203,7 +203,10 @@ fn a_proposer_that_picks_from_a_lane_makes_its_node_lose_nothing() {
         chain.settle();
         let logged = |txid: &TxId| chain.ledger(1).transaction(txid).unwrap().is_some();
         assert!(stated.iter().all(logged) && chain.ledger(2).pending().count() == 0, "{picked:?}");
-        assert_eq!(chain.ledger(1).history(&History::Bucket(stated[0]), Order::OldestFirst, None, 9).unwrap().len(), 3);
+        assert_eq!(
+            chain.ledger(1).history(&LogScope::Bucket(stated[0]), Order::OldestFirst, None, 9).unwrap().len(),
+            3
+        );
         chain.assert_equal();
     }
 }

@@ -1,16 +1,15 @@
 //! `--deleted`: chooses the deleted files that come back, and a free name for each.
 
 use super::{Footprint, Replay};
-use crate::api;
-use crate::error::{Error, Kind, Result};
-use crate::name::{bucket_path, pasted};
-use crate::node::Node;
-use crate::node::past::PastTree;
-use crate::node::past::deleted::{Deleted, Group, Whole};
+use crate::history::deleted::{Deleted, Group, Whole};
+use crate::history::{History, PastTree};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use std::collections::HashMap;
 use std::ops::ControlFlow;
+use wizefs_api as api;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{bucket_path, pasted};
 use wizefs_fs::{AnyBucket, BucketPath};
 use wizefs_ledger::TreePath;
 
@@ -19,7 +18,7 @@ const MAX_NAME: usize = 255;
 
 /// Which of the deleted files are wanted.
 #[derive(Clone, Copy)]
-pub(in crate::node::past::restore) enum Selection<'a> {
+pub(crate) enum Selection<'a> {
     /// Each whose name is free.
     All,
     Newest,
@@ -46,7 +45,7 @@ fn rebased(path: &TreePath, from: &TreePath, to: &TreePath) -> Result<TreePath> 
 }
 
 struct Chooser<'a> {
-    node: &'a Node,
+    history: &'a History,
     now: &'a PastTree,
     top: &'a BucketPath,
     found: Footprint,
@@ -57,7 +56,7 @@ struct Chooser<'a> {
 impl Chooser<'_> {
     /// `all` has the last file of each path first.
     fn choose(&mut self, all: Vec<Deleted>, selection: Selection<'_>) -> Result<Vec<Deleted>> {
-        let Chooser { node, now, top, .. } = *self;
+        let Chooser { history, now, top, .. } = *self;
         let stored_top = now.stored_path(top)?;
         let mut chosen: Vec<Deleted> = Vec::new();
 
@@ -75,7 +74,7 @@ impl Chooser<'_> {
             Selection::All if all.iter().all(|file| file.path == stored_top) => chosen.extend(all.into_iter().next()),
             Selection::All => {
                 for file in self.without_erased(all)?.into_iter().filter(Deleted::needs_no_group) {
-                    match now.documents(node).namesake(file.found.end, &file.found.stored_path)? {
+                    match now.documents(&history.ledger).namesake(file.found.end, &file.found.stored_path)? {
                         Some(_) if file.path != stored_top => self.found.of_namesakes.push(file.path),
                         _ => chosen.push(file),
                     }
@@ -91,7 +90,7 @@ impl Chooser<'_> {
             Selection::Group(digits) => group.has_id(digits),
             _ => true,
         };
-        if let Some(group) = Group::all_of(self.node, self.now, all)?.into_iter().find(is_wanted) {
+        if let Some(group) = Group::all_of(self.history, self.now, all)?.into_iter().find(is_wanted) {
             return self.without_erased(group.files.into_iter().map(|(_, file)| file).collect());
         }
 
@@ -104,7 +103,7 @@ impl Chooser<'_> {
     fn without_erased(&self, files: Vec<Deleted>) -> Result<Vec<Deleted>> {
         let mut rest: Vec<Deleted> = Vec::new();
         for file in files {
-            if !self.now.is_erased(self.node, &file.found)? {
+            if !self.now.is_erased(&self.history.repositories, &file.found)? {
                 rest.push(file);
             }
         }
@@ -112,7 +111,8 @@ impl Chooser<'_> {
     }
 
     fn is_free(&self, stored: &TreePath) -> Result<bool> {
-        Ok(!self.found.wanted.contains_key(stored.as_bytes()) && self.now.entry(self.node, stored)?.is_none())
+        Ok(!self.found.wanted.contains_key(stored.as_bytes())
+            && self.now.entry(&self.history.ledger, stored)?.is_none())
     }
 
     /// Returns the path that it gets.
@@ -135,12 +135,12 @@ impl Chooser<'_> {
 
     /// Add all that a folder had before the removals around `index`. The list lacks the files that its successor has too.
     fn add_tree(&mut self, folder: &TreePath, index: u64, beside: &TreePath) -> Result<()> {
-        let Chooser { node, now, .. } = *self;
-        let end = now.first_removal_before(node, folder, index)?.map_or(index, |(first, _)| first);
-        let top = now.past.entry(&node.ledger, end, folder)?;
+        let Chooser { history, now, .. } = *self;
+        let end = now.first_removal_before(&history.ledger, folder, index)?.map_or(index, |(first, _)| first);
+        let top = now.past.entry(&history.ledger, end, folder)?;
 
         let mut entries = Vec::from_iter(top.map(|entry| (folder.clone(), entry)));
-        let walked = now.past.walk(&node.ledger, end, folder, &mut |path, entry| {
+        let walked = now.past.walk(&history.ledger, end, folder, &mut |path, entry| {
             entries.push((path.clone(), entry.clone()));
             ControlFlow::Continue(())
         });
@@ -148,7 +148,7 @@ impl Chooser<'_> {
 
         for (path, entry) in entries {
             let place = rebased(&path, folder, beside)?;
-            self.found.wanted.insert(place.as_bytes().to_vec(), Some(now.found_at(node, end, path, entry)?));
+            self.found.wanted.insert(place.as_bytes().to_vec(), Some(now.found_at(&history.ledger, end, path, entry)?));
         }
         Ok(())
     }
@@ -169,7 +169,7 @@ impl Chooser<'_> {
 
     /// Choose a free name beside a stored path whose entry was removed at this place in the log.
     fn place_beside(&mut self, stored: &TreePath, index: u64) -> Result<TreePath> {
-        let removal = self.now.transaction_at(self.node, index)?;
+        let removal = self.now.transaction_at(&self.history.ledger, index)?;
         let time = Timestamp::from_microsecond(removal.map_or_else(api::now_us, |it| it.time_us).cast_signed());
         let date = time.unwrap_or_default().to_zoned_datetime(TimeZone::system()).date().to_string();
 
@@ -190,14 +190,14 @@ impl Chooser<'_> {
 
 impl Footprint {
     /// The files that were deleted at or below `top` from a position on.
-    pub(in crate::node::past::restore) fn of_deleted(
-        node: &Node,
+    pub(crate) fn of_deleted(
+        history: &History,
         (now, disk): (&PastTree, &AnyBucket),
         (top, selection): (&BucketPath, Selection<'_>),
         since: u64,
     ) -> Result<Footprint> {
         let stored_top = now.stored_path(top)?;
-        let mut all = now.deleted_files(node, Some(disk), &stored_top)?.files;
+        let mut all = now.deleted_files(history, Some(disk), &stored_top)?.files;
         all.retain(|file| file.index >= since);
         let mut journals: HashMap<u64, Vec<Deleted>> = HashMap::new();
         for file in &all {
@@ -206,7 +206,7 @@ impl Footprint {
             }
         }
 
-        let mut chooser = Chooser { node, now, top, found: Footprint::default(), folders_beside: HashMap::new() };
+        let mut chooser = Chooser { history, now, top, found: Footprint::default(), folders_beside: HashMap::new() };
         let is_group = matches!(selection, Selection::Newest | Selection::Group(_));
         let follows_database = |file: &Deleted| matches!(file.part_of, Some(Whole::Database(_))) && file.is_name_in_use;
         for file in chooser.choose(all, selection)?.iter().filter(|file| !follows_database(file)) {
@@ -217,9 +217,9 @@ impl Footprint {
         }
 
         let mut found = chooser.found;
-        found.align_databases(node, now)?;
+        found.align_databases(&history.ledger, now)?;
 
-        let mut replay = Replay::new(node, Vec::new(), now, found);
+        let mut replay = Replay::new(history, Vec::new(), now, found);
         replay.add_folders()?;
         if !matches!(selection, Selection::Paths(_)) {
             replay.add_empty_folders(&stored_top)?;

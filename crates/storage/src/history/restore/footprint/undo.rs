@@ -1,14 +1,13 @@
 //! `--undo`: finds what one restore has written. Its changes are recorded with its [`Beginning`].
 
 use super::{Footprint, Replay, moved, path_of};
-use crate::api::Beginning;
-use crate::error::{Error, Kind, Result};
-use crate::name::pasted;
-use crate::node::Node;
-use crate::node::past::databases::{database_of, journals_of};
-use crate::node::past::{PastTree, top_folder};
-use crate::node::snapshots::RightsAt;
+use crate::buckets::rights::{RightsAt, top_folder};
+use crate::history::databases::{database_of, journals_of};
+use crate::history::{History, PastTree};
 use std::ops::ControlFlow;
+use wizefs_api::Beginning;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::pasted;
 use wizefs_fs::{BucketPath, Metadata};
 use wizefs_ledger::{Cause, Entry, FileOp, Order, TreePath};
 
@@ -16,15 +15,15 @@ impl Replay<'_> {
     /// Add the changes of the first restore at or below `top` that `asked` means. `then` is the moment before it.
     /// Returns the position after them.
     fn add_restore(&mut self, (asked, then): (Beginning, &PastTree), top: &TreePath) -> Result<u64> {
-        let (node, now) = (self.node, self.now);
-        let snapshots = now.snapshots(node);
+        let now = self.now;
+        let snapshots = now.snapshots(&self.history.ledger);
         let mut restore: Option<u64> = None;
         let mut end = then.end;
         // A snapshot before the first change may be the one with which the restore has begun.
         let mut first: Option<u64> = None;
 
         snapshots.each_change(then.end..now.end, Order::OldestFirst, &mut |change, logged, index| {
-            let record = self.records.of(&node.attribution, logged)?;
+            let record = self.records.of(&self.history.ledger, logged)?;
             let since = end.max(*first.get_or_insert(index));
             let is_own = match record.map(|record| record.by.iter().find_map(|actor| actor.restore)) {
                 Some(Some(mark)) => {
@@ -69,11 +68,13 @@ impl Replay<'_> {
             (left, now) => return Ok(left.is_none() && now.is_none()),
         };
         let state = |entry: &Entry| (entry.mode(), entry.leaf().map(|leaf| (leaf.content.clone(), leaf.uid, leaf.gid)));
-        let Some(last) = self.node.logged(&now.txid)?.filter(|_| state(&left) == state(&now)) else { return Ok(false) };
+        let Some(last) = self.history.chain.logged(&now.txid)?.filter(|_| state(&left) == state(&now)) else {
+            return Ok(false);
+        };
 
         let op = last.transaction.as_ref().and_then(|transaction| Some(&transaction.file()?.op));
         let is_moved = matches!(op, Some(FileOp::Rename { .. })) && left.content_txid() == now.content_txid();
-        let record = self.records.of(&self.node.attribution, &last)?;
+        let record = self.records.of(&self.history.ledger, &last)?;
         Ok(left == now || is_moved || record.is_some_and(|record| record.by.iter().any(|by| by.restore.is_some())))
     }
 
@@ -107,10 +108,17 @@ impl Replay<'_> {
 
     /// The log lacks the permissions of the top folder, so the snapshots before and after the restore are compared.
     fn add_top_folder(&mut self, then: &PastTree, end: u64, present: &Metadata) -> Result<()> {
-        let (node, now) = (self.node, self.now);
-        let Some(after) = now.snapshots(node).from(end)? else { return Ok(()) };
+        let now = self.now;
+        let Some(after) = now.snapshots(&self.history.ledger).from(end)? else { return Ok(()) };
         let top = top_folder(&now.id, None);
-        let rights_at = |end: u64| RightsAt::new(node, &now.past, end)?.of(node, &TreePath::root(), &top, None);
+        let rights_at = |end: u64| {
+            RightsAt::new(&self.history.buckets, &now.past, end)?.of(
+                &self.history.buckets,
+                &TreePath::root(),
+                &top,
+                None,
+            )
+        };
 
         let (before, after) = (rights_at(then.end)?, rights_at(after.index + 1)?);
         let is_known = before.is_listed && after.is_listed;
@@ -123,13 +131,13 @@ impl Replay<'_> {
 
 impl Footprint {
     /// What the paths of a restore had before it. `top_folder` is what the top folder of the bucket has now.
-    pub(in crate::node::past::restore) fn of_restore(
-        node: &Node,
+    pub(crate) fn of_restore(
+        history: &History,
         (then, now): (&PastTree, &PastTree),
         (asked, top): (Beginning, &BucketPath),
         top_folder: &Metadata,
     ) -> Result<Footprint> {
-        let mut replay = Replay::new(node, Vec::new(), now, Footprint::default());
+        let mut replay = Replay::new(history, Vec::new(), now, Footprint::default());
         let end = replay.add_restore((asked, then), &now.stored_path(top)?)?;
         if top.is_root() {
             replay.add_top_folder(then, end, top_folder)?;

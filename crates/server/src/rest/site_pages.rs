@@ -3,17 +3,8 @@
 //! The host name of a request chooses the site. Files are found as GitHub Pages finds them. Nothing else of the node can be
 //! reached under such a name, and a site can neither read another one nor leave anything in the browser that outlives it.
 
-use super::{Sites, is_public};
-use crate::api::url::segments;
-use crate::api::{PUBLIC_TOKENS, SiteNote};
-use crate::error::{Error, Kind, Result};
-use crate::features::sites::redirects::Route;
-use crate::features::tokens;
-use crate::http::{blocking, content};
-use crate::name::{BucketName, is_left_out};
-use crate::node::Node;
-use crate::node::access::Caller;
-use crate::web::AGENT;
+use super::tokens;
+use crate::http::content;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -21,12 +12,21 @@ use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed}
 use percent_encoding::percent_decode_str;
 use std::ffi::OsStr;
 use std::sync::Arc;
+use wizefs_api::error::{Error, Kind, Result};
+use wizefs_api::name::{BucketName, is_left_out};
+use wizefs_api::url::segments;
+use wizefs_api::{PUBLIC_TOKENS, SiteNote};
 use wizefs_fs::{BucketPath, FoundKind};
+use wizefs_node::Node;
+use wizefs_runner::blocking::blocking;
+use wizefs_sites::is_public;
+use wizefs_sites::redirects::Route;
+use wizefs_storage::access::Caller;
+use wizefs_web::AGENT;
 
 /// What a page may do: load everything from its own site, and nothing from elsewhere.
 const POLICY: &str = "default-src 'self' 'unsafe-inline' 'unsafe-eval' data: blob:; form-action 'self'; base-uri 'self'; \
     frame-ancestors 'self'";
-
 /// These fields separate sites from each other. A site cannot weaken them.
 const FIELDS: [(HeaderName, &str); 5] = [
     (header::CONTENT_SECURITY_POLICY, POLICY),
@@ -35,14 +35,12 @@ const FIELDS: [(HeaderName, &str); 5] = [
     (HeaderName::from_static("cross-origin-opener-policy"), "same-origin"),
     (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
 ];
-
 /// Fields about the file in the bucket, which visitors do not get.
 const PRIVATE: [&str; 4] = ["content-disposition", "wizefs-verified", "wizefs-stored", "wizefs-mode"];
-
 /// The field that tells `wizefs follow` why there is no page.
-pub(crate) const WHY: &str = "wizefs-page";
+pub const WHY: &str = "wizefs-page";
 /// Its value if the host name is not that of a site.
-pub(crate) const NO_SITE: &str = "no-site";
+pub const NO_SITE: &str = "no-site";
 
 /// The reply to a request for the site of this name; `None` if the host name is not that of a site.
 pub(crate) async fn serve(node: Arc<Node>, site: Option<String>, request: Request) -> Response {
@@ -72,7 +70,7 @@ fn refused(node: &Node, request: &Request) -> Option<(StatusCode, &'static str)>
     if ![Method::GET, Method::HEAD].contains(request.method()) {
         return Some((StatusCode::METHOD_NOT_ALLOWED, "A site can only be read."));
     }
-    if node.is_stopping() {
+    if node.runner.is_stopping() {
         return Some((StatusCode::SERVICE_UNAVAILABLE, "The node is stopping."));
     }
     if field("service-worker") == "script" {
@@ -85,7 +83,7 @@ fn refused(node: &Node, request: &Request) -> Option<(StatusCode, &'static str)>
 
 async fn page(node: Arc<Node>, site: Option<String>, mut request: Request) -> Response {
     let name = site.and_then(|site| BucketName::new(&site).ok());
-    let Some((name, note)) = name.and_then(|name| Sites::of(&node).served_site(&name).map(|note| (name, note))) else {
+    let Some((name, note)) = name.and_then(|name| node.sites.served_site(&name).map(|note| (name, note))) else {
         return ([(WHY, NO_SITE)], plain(StatusCode::NOT_FOUND, "There is no site of this name here.")).into_response();
     };
     // RFC 9110, 14.2: ranges are only defined for GET.
@@ -97,7 +95,7 @@ async fn page(node: Arc<Node>, site: Option<String>, mut request: Request) -> Re
             (Arc::clone(&node), name.clone(), request.uri().clone(), request.headers().clone());
         blocking(move || {
             let page = find(&node, &name, &note, &uri, &head)?;
-            let is_other = matches!(&page, Page::File(path, _) if Sites::of(&node).has_other_encoding(&name, path));
+            let is_other = matches!(&page, Page::File(path, _) if node.sites.has_other_encoding(&name, path));
             Ok((page, is_other))
         })
         .await
@@ -171,7 +169,7 @@ enum Page {
 fn find(node: &Node, name: &BucketName, note: &SiteNote, uri: &Uri, head: &HeaderMap) -> Result<Page> {
     let query = uri.query().map_or(String::new(), |query| format!("?{query}"));
     let asked: Vec<u8> = percent_decode_str(uri.path()).collect();
-    let route = Sites::of(node).rules(name).lookup(uri.path(), uri.query().unwrap_or_default());
+    let route = node.sites.rules(name).lookup(uri.path(), uri.query().unwrap_or_default());
     // `wizefs follow` needs each file as it is.
     let is_follower = head.get(header::USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(AGENT.as_bytes()));
     let is_shadowed = route.as_ref().is_some_and(|route| route.is_forced) && !is_follower;
@@ -222,7 +220,8 @@ fn own_page(node: &Node, name: &BucketName, note: &SiteNote, asked: &[u8], query
     let Some(path) = path else { return Ok(None) };
     let is_file = |path: &BucketPath| -> Result<bool> {
         // What `publish` and `follow` have copied is meant for everybody.
-        Ok(node.kind_at(name, path)? == Some(FoundKind::File) && (note.filled || is_public_file(node, name, path)?))
+        Ok(node.files.kind_at(name, path)? == Some(FoundKind::File)
+            && (note.filled || is_public_file(node, name, path)?))
     };
     let is_folder = path.is_root() || asked.ends_with(b"/");
     if !is_folder {
@@ -244,7 +243,7 @@ fn own_page(node: &Node, name: &BucketName, note: &SiteNote, asked: &[u8], query
 
 /// Whether the permissions of a file and of its folders let everybody read it. The top folder was published by name.
 fn is_public_file(node: &Node, name: &BucketName, file: &BucketPath) -> Result<bool> {
-    let bucket = node.bucket(name)?;
+    let bucket = node.buckets.bucket(name)?;
     let fs = bucket.fs()?;
     let upwards = std::iter::successors(Some(file.clone()), |path| Some(path.split_last()?.0));
     for path in upwards.take_while(|path| !path.is_root()) {
@@ -269,11 +268,11 @@ fn neighbour(node: &Node, note: &SiteNote, path: &str, head: &HeaderMap) -> Opti
     let host = head.get(header::HOST)?.to_str().ok()?;
     let here = |name: &BucketName| Some(format!("//{name}.{}/{path}", host.split_once('.')?.1));
     if note.from.is_none() {
-        return Sites::of(node).served_site(&name).and_then(|_| here(&name));
+        return node.sites.served_site(&name).and_then(|_| here(&name));
     }
     let (scheme, above) = note.around.as_deref()?.split_once("://")?;
     let there = format!("{scheme}://{name}.{above}");
-    match Sites::of(node).copy_of(&there) {
+    match node.sites.copy_of(&there) {
         Some(copy) => here(&copy),
         None => Some(there + path),
     }
