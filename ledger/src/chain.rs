@@ -333,7 +333,12 @@ impl Ledger {
     /// Call this before a write. It releases the reserve when space is low, and refuses when that is not enough, because
     /// RocksDB's own background writes must not meet a full disk.
     fn make_room(&self) -> Result<()> {
-        let (Some(free), Some(reserve)) = (self.store.free_space(), &self.reserve) else { return Ok(()) };
+        let free_if_low = || self.store.free_space().filter(|free| *free < LOW);
+        let (Some(_), Some(reserve)) = (free_if_low(), &self.reserve) else { return Ok(()) };
+
+        // A reserve that another thread is releasing has no name any more, and its blocks are not free yet.
+        let _one_at_a_time = reserve.easing.lock();
+        let Some(free) = free_if_low() else { return Ok(()) };
         let eased = reserve.ease(free).map_err(|error| LedgerError::Store(error.into()))?;
         if free < FLOOR && !eased { Err(LedgerError::Full) } else { Ok(()) }
     }

@@ -6,6 +6,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use parking_lot::Mutex;
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 
 /// The size of the reserve.
@@ -43,12 +44,14 @@ pub(crate) struct Reserve {
     size: u64,
     /// Set when the reserve was released because the disk refused a write, until it can be created again.
     is_given: AtomicBool,
+    /// Held while the free space is measured for [`Reserve::ease`], and until that returns.
+    pub(crate) easing: Mutex<()>,
 }
 
 impl Reserve {
     /// The reserve in the ledger directory `dir`, whether or not it exists.
     pub(crate) fn new(dir: &Path) -> Reserve {
-        Reserve { path: dir.join("reserve"), size: RESERVE, is_given: AtomicBool::new(false) }
+        Reserve { path: dir.join("reserve"), size: RESERVE, is_given: AtomicBool::new(false), easing: Mutex::default() }
     }
 
     /// The second reserve in the same directory.
@@ -57,6 +60,7 @@ impl Reserve {
             path: self.path.with_file_name("erasure-reserve"),
             size: FOR_ERASURE,
             is_given: AtomicBool::new(false),
+            easing: Mutex::default(),
         }
     }
 
