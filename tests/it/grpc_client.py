@@ -6,11 +6,10 @@ fails with a trace at the first failure.
 
 import sys
 
+import grpc
 from google.protobuf import descriptor_pool, message_factory
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
-
-import grpc
 
 NAME = "wizefsservice.WizeFsService"
 ORIGIN = "GRPC1"

@@ -3,10 +3,9 @@
 import sys
 from pathlib import Path
 
+import grpc
 from google.protobuf import descriptor_pool, message_factory
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
-
-import grpc
 
 SERVICE = "wizefsservice.WizeFsService"
 

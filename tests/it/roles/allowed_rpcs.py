@@ -2,10 +2,9 @@
 
 import sys
 
+import grpc
 from google.protobuf import descriptor_pool, message_factory
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
-
-import grpc
 
 SERVICE = "wizefsservice.WizeFsService"
 address, bucket, token = sys.argv[1:]
