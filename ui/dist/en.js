@@ -36,7 +36,7 @@ var health = {
   since: "Since:",
   acknowledge: "Acknowledge",
   acknowledged: (count) => count === 1 ? "1 acknowledged problem" : `${count} acknowledged problems`,
-  /** By the codes of src/problem.rs. */
+  /** By the codes of crates/api/src/problem.rs. */
   titles: {
     "ledger-damaged": "The ledger is damaged",
     "disk-failing": "The disk reports errors",
@@ -104,7 +104,7 @@ var safety = {
   time: "Trusted timestamp",
   addWitness: "Add a witness",
   manageWitnesses: "Manage witnesses",
-  /** By the codes of src/features/health/safety.rs. */
+  /** By the codes of crates/monitoring/src/safety.rs. */
   answers: {
     on: (count) => `On for ${folders(count)}`,
     off: (count) => `Off for ${folders(count)}`,
@@ -1166,7 +1166,7 @@ var en = {
     help: "List all commands"
   },
   changedInConf: "These are set where wizefs is started, in node.conf, or in the file users.",
-  /** For each kind of failure in src/error.rs, and those of the page itself. */
+  /** For each kind of failure in crates/api/src/error.rs, and those of the page itself. */
   kinds: {
     "not-final": "This is stored, but not final yet, because other nodes cannot be reached",
     failed: "The operation failed. See the details",
